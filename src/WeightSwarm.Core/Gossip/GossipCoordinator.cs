@@ -22,7 +22,7 @@ internal sealed class GossipCoordinator
 
     private readonly GossipDependencies _dependencies;
     private readonly CoreOutputCollector _outbox;
-    private readonly RecordSet _records;
+    private readonly GossipRecordSet _records;
     private readonly GossipSessionTable _sessions = new();
     private readonly HeartbeatPinger _probes;
     private readonly IdleStreamFinder _idle;

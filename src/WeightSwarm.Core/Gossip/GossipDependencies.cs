@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip;
 /// need not be secret. <c>Timeout</c> applies to silent peers.
 /// </summary>
 internal sealed record GossipDependencies(
-    NodeId Self, RecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
+    NodeId Self, GossipRecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {
     /// <summary>

@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Gossip;
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
     IMembershipQueries members,
-    CatalogueShardSubscriberTracker? buckets, RecordSet records, CoreOutputCollector outbox, SplitMix64 random)
+    CatalogueShardSubscriberTracker? buckets, GossipRecordSet records, CoreOutputCollector outbox, SplitMix64 random)
 {
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip;
 /// own timer.
 /// </summary>
 internal sealed class GossipSchedule(
-    GossipSessionTable sessions, RecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
+    GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
     AntiEntropy antiEntropy,
     CatalogueShardReconciler bucketComparisons, GossipNeighbourManager overlay, PeerDialler dialler,
     PeerAddressDirectory addresses)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Gossip;
 /// Decides when this node sends its hello. The hello contains the network id, which is enough to join, so in a private
 /// network it is sent only to a peer that has proven that it knows the id.
 /// </summary>
-internal sealed class Handshake(NodeId self, RecordSet records, CoreOutputCollector outbox)
+internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutputCollector outbox)
 {
     private const uint Protocol = 1;
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Gossip;
 /// that have timed out.
 /// </summary>
 internal sealed class HeartbeatPinger(
-    GossipSessionTable sessions, RecordSet records, PeerSilenceTimeout timeout, ClockMonitor clocks,
+    GossipSessionTable sessions, GossipRecordSet records, PeerSilenceTimeout timeout, ClockMonitor clocks,
     CoreOutputCollector outbox, SplitMix64 random)
 {
     private const long HelloTimeoutMs = 10_000;

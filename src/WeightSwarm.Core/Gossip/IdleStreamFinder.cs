@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
-internal sealed class IdleStreamFinder(GossipSessionTable sessions, RecordSet records, IMembershipQueries members)
+internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecordSet records, IMembershipQueries members)
 {
     public IReadOnlyList<Session> Find(Instant now)
     {

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// arrive makes the announcing link eager. The eager links form a self-repairing tree.
 /// </summary>
 internal sealed class PlumtreeBroadcaster(
-    GossipSessionTable sessions, RecordSet records, CatalogueShardSubscriberTracker? buckets, RecordSender sender,
+    GossipSessionTable sessions, GossipRecordSet records, CatalogueShardSubscriberTracker? buckets, RecordSender sender,
     CoreOutputCollector outbox)
 {
     /// <summary>Maximum number of records in a push, or of ids in a message.</summary>

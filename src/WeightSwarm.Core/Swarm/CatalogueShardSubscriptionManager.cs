@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Swarm;
 /// it, plus one assigned shard. Smaller networks are not sharded.
 /// </summary>
 internal sealed class CatalogueShardSubscriptionManager(
-    NodeId self, OwnCatalogueShardSubscriptions subscriptions, RecordSet records, SwarmViewBuilder views,
+    NodeId self, OwnCatalogueShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
     SwarmViewUpdater updater,
     GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node, LocalNodeHealthMonitor trust,
     SwarmViewProvider view)

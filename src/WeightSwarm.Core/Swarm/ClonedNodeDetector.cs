@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// two mistakes the other's records for its own, although their disks differ. They also displace each other's streams,
 /// so neither can reliably tell which peers are down.
 /// </summary>
-internal sealed class ClonedNodeDetector(NodeId self, RecordSet records, CoreTime time)
+internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, CurrentInputTime time)
 {
     // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
     private long _ownUntilMs = time.Now.UnixMs;

@@ -91,23 +91,24 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     /// <summary>Handles a record this node published before restarting, which must be renewed or retracted.</summary>
     private void RestoreOwn(Record record)
     {
-        if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
-            parts.Replication.WithdrawStaleClaim(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
+        if (record.Kind == RecordKind.Claim && !RecordBodyCodec.ReadClaim(record).Cancelled)
+            parts.Replication.WithdrawStaleClaim(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
         else if (record.Kind == RecordKind.Holding)
             parts.Replication.RestoreHolding(
-                RecordBodies.GetModel(record), (long)RecordBodies.ReadHolding(record).AwaySinceMs);
-        else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(record).Cancelled)
-            parts.Releases.WithdrawStaleIntent(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
+                RecordBodyCodec.GetModel(record), (long)RecordBodyCodec.ReadHolding(record).AwaySinceMs);
+        else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(record).Cancelled)
+            parts.Releases.WithdrawStaleIntent(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
         else if (record.Kind == RecordKind.Observation)
-            parts.Watch.Restore(new NodeId(RecordBodies.GetModel(record)), RecordBodies.ReadObservation(record).Down);
+            parts.Watch.Restore(
+                new NodeId(RecordBodyCodec.GetModel(record)), RecordBodyCodec.ReadObservation(record).Down);
     }
 
     private void ApplyObservation(Record record, long issuedAtMs, Instant now)
     {
-        var body = RecordBodies.ReadObservation(record);
+        var body = RecordBodyCodec.ReadObservation(record);
         // Both times come from the observer's clock, so only their difference is used.
         var agoMs = record.IssuedMs - (long)Math.Min(body.SinceMs, (ulong)record.IssuedMs);
-        var subject = new NodeId(RecordBodies.GetModel(record));
+        var subject = new NodeId(RecordBodyCodec.GetModel(record));
         if (subject == parts.Self && body.Down) parts.Node.Refute();
         // The observer's clock may be behind ours or the subject's. Its report holds until it retracts it.
         var assertedMs = Math.Min(now.MonotonicMs, issuedAtMs + parts.Records.ClockSkewMs);

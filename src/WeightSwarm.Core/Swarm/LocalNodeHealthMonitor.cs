@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Swarm;
 /// sleep, and while the node's own health is degraded.
 /// </summary>
 internal sealed class LocalNodeHealthMonitor(
-    RecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
+    GossipRecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
 {
     private readonly LocalNodeHealthScore _health = new();
 

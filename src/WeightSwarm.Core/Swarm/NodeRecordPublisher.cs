@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
-    RecordSet records, OwnRecordPublisher publisher, InboundReachabilityTracker reachability,
+    GossipRecordSet records, OwnRecordPublisher publisher, InboundReachabilityTracker reachability,
     OwnCatalogueShardSubscriptions subscriptions, ClonedNodeDetector clones)
 {
     private NodeSelfDescription? _self;

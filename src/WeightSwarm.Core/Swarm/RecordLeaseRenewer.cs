@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Swarm;
 /// republished, but listed in one renewal record, or in several if there are more than 1,024.
 /// </summary>
 internal sealed class RecordLeaseRenewer(
-    NodeId self, RecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
+    NodeId self, GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
     ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor trust)
 {
     private long _renewedMs = long.MinValue;

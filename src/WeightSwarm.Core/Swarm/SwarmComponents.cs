@@ -24,8 +24,8 @@ internal sealed class SwarmComponents
         var random = new SplitMix64(dependencies.Seed);
         var salt = BinaryPrimitives.ReadUInt64LittleEndian(RangeFingerprintKey.DeriveSalt(dependencies.Secret.Span, 0));
         Self = author.Id;
-        Time = new CoreTime(now);
-        Records = new RecordSet(dependencies.Network, dependencies.Verifier, dependencies.Known, salt);
+        Time = new CurrentInputTime(now);
+        Records = new GossipRecordSet(dependencies.Network, dependencies.Verifier, dependencies.Known, salt);
         Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
 
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
@@ -35,7 +35,7 @@ internal sealed class SwarmComponents
         Clones = new ClonedNodeDetector(Self, Records, Time);
         View = new SwarmViewProvider(Views, Liveness, Watch);
 
-        var members = new GossipMembershipAdapter(Self, Views.Members, Watch, Time);
+        var members = new GossipMembershipProvider(Self, Views.Members, Watch, Time);
         var subscriptions = new OwnCatalogueShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
         Gossip = new GossipCoordinator(new GossipDependencies(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
@@ -68,11 +68,11 @@ internal sealed class SwarmComponents
     }
 
     public NodeId Self { get; }
-    public CoreTime Time { get; }
+    public CurrentInputTime Time { get; }
     public CoreOutputCollector Outbox { get; } = new();
 
     /// <summary>All unexpired records known to this node.</summary>
-    public RecordSet Records { get; }
+    public GossipRecordSet Records { get; }
     public SwarmViewBuilder Views { get; }
     public SwarmViewProvider View { get; }
     public SwarmViewUpdater Updater { get; }

@@ -28,7 +28,7 @@ public sealed class SwarmCore
     private readonly AuditCoordinator _audits;
     private readonly CoreTickScheduler _wake;
 
-    /// <summary>Creates the node's state machine, with no records yet.</summary>
+    /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
     {
         _parts = new SwarmComponents(parts, now);

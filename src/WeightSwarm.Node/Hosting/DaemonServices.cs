@@ -56,7 +56,7 @@ internal static class DaemonServices
     public static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services
         .AddSingleton(settings)
         .AddSingleton<LiveSettings>()
-        .AddSingleton<SwarmInbox>()
+        .AddSingleton<SwarmCoreWorkQueue>()
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
         .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
         .AddSingleton(s => DeletedRecordRecovery.OpenStore(
@@ -70,7 +70,7 @@ internal static class DaemonServices
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(
-            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmInbox>(), ModelCatalogueStatus.Find))
+            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmCoreWorkQueue>(), ModelCatalogueStatus.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
         .AddSingleton<PeerMetadataServer>()
@@ -96,7 +96,7 @@ internal static class DaemonServices
         .AddSingleton<MerkleLeafChallenger>()
         .AddSingleton<SliceMerkleLeafMapCache>()
         .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
-        .AddSingleton<IStoredModelSource, ReplicaScrubAdapter>()
+        .AddSingleton<IStoredModelSource, LoadedModelScrubSource>()
         .AddSingleton<ReplicaWorkQueue>()
         .AddSingleton<ReplicaTable>()
         .AddSingleton<ReplicaWarnings>()
@@ -240,7 +240,7 @@ internal static class DaemonServices
         .AddSingleton<ControlService>()
         .AddSingleton<TestRestoreRunner>()
         .AddSingleton<IHttpRouteProvider, DashboardSignInEndpoint>()
-        .AddSingleton<IHttpRouteProvider, PageAssets>()
+        .AddSingleton<IHttpRouteProvider, DashboardAssets>()
         .AddSingleton<IHttpRouteProvider, OverviewPage>()
         .AddSingleton<IHttpRouteProvider, DashboardActions>()
         .AddSingleton<GitCommitCheckCache>()
@@ -281,7 +281,8 @@ internal static class DaemonServices
     // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
     private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
     {
-        var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkPauseGate>());
+        var (inbox, gate) =
+            (services.GetRequiredService<SwarmCoreWorkQueue>(), services.GetRequiredService<WorkPauseGate>());
         var table = services.GetRequiredService<ReplicaTable>();
         return cancellation => inbox.QueryAsync(
             core => gate.IsPaused

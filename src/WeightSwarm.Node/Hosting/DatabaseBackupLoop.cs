@@ -10,7 +10,8 @@ namespace WeightSwarm.Node.Hosting;
 /// expires the notice that is shown after recovery from a damaged database.
 /// </summary>
 internal sealed partial class DatabaseBackupLoop(
-    NodeStore store, SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, ILogger<DatabaseBackupLoop> log)
+    NodeStore store, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
+    ILogger<DatabaseBackupLoop> log)
     : BackgroundLoop(failure)
 {
     // Limits backups of a large database to about a twentieth of the time.

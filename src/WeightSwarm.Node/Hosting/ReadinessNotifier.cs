@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Hosting;
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
     LocalHttpPort web,
-    SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, SystemdNotifier systemd) : BackgroundLoop(failure)
+    SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, SystemdNotifier systemd)
+    : BackgroundLoop(failure)
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

@@ -78,7 +78,7 @@ internal static class StartupOrder
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonatedFolderConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()
-            .AddHosted<DeletionClockUpdater>()
+            .AddHosted<DeletionClockConfirmationLoop>()
             .AddHosted<ReadinessNotifier>();
     }
 }

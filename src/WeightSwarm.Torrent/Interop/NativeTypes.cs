@@ -21,7 +21,7 @@ internal unsafe struct NativeError
     public readonly string GetMessage()
     {
         fixed (byte* message = Message)
-            return NativeText.Read(message, MessageSize);
+            return NativeStringReader.Read(message, MessageSize);
     }
 }
 
@@ -181,7 +181,7 @@ internal unsafe struct NativeTorrentStatus
     public readonly string GetErrorText()
     {
         fixed (byte* error = Error)
-            return NativeText.Read(error, NativeError.MessageSize);
+            return NativeStringReader.Read(error, NativeError.MessageSize);
     }
 }
 
@@ -200,7 +200,7 @@ internal unsafe struct NativePeer
     public readonly string GetClientName()
     {
         fixed (byte* client = Client)
-            return NativeText.Read(client, ClientSize);
+            return NativeStringReader.Read(client, ClientSize);
     }
 }
 
@@ -212,7 +212,7 @@ internal struct NativeNewMetainfoFile
     public NativeSpan PieceHashes;
 }
 
-internal static unsafe class NativeText
+internal static unsafe class NativeStringReader
 {
     // Reads text that is zero-terminated or fills its buffer.
     public static string Read(byte* text, int capacity)

@@ -21,7 +21,7 @@ internal static class CommonOptions
 
     /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>
-        globs is { Length: > 0 } ? globs : HuggingFaceReferenceText.GetPath(model) is { Length: > 0 } path
+        globs is { Length: > 0 } ? globs : HuggingFaceReferenceDetector.GetPath(model) is { Length: > 0 } path
             ? [$"{path}/**"] : [];
 
     /// <summary>The --copies option; 0 if omitted.</summary>

@@ -151,12 +151,12 @@ internal static class CuratorCommand
         var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">?BUDGET", ">?OVER IT", "UNTIL");
         foreach (var curator in reply.Curators)
             table.Add(
-                DisplayText.Abbreviate(curator.NodeId) + (curator.Founder ? " (founder)" : "")
+                DisplayFormatter.Abbreviate(curator.NodeId) + (curator.Founder ? " (founder)" : "")
                     + (curator.Self ? " (this node)" : ""),
-                curator.Scope.Length == 0 ? "all" : curator.Scope + "*", Cell.FromNumber(curator.Entries),
+                curator.Scope.Length == 0 ? "all" : curator.Scope + "*", TableCell.FromNumber(curator.Entries),
                 ByteSize.FormatCompact(curator.Bytes), curator.BudgetBytes == 0
                     ? "-" : ByteSize.FormatCompact(curator.BudgetBytes),
-                Cell.FromNumber(curator.OverBudget), FormatExpiry(curator, clock));
+                TableCell.FromNumber(curator.OverBudget), FormatExpiry(curator, clock));
         text.Table(table);
     }
 

@@ -40,7 +40,7 @@ internal sealed class DiscoveredModelSelection
             return inside;
         }
         var matches = found.Where(model => model.Matches(argument))
-            .Select(model => model.Select(HuggingFaceReferenceText.GetPath(argument))).ToList();
+            .Select(model => model.Select(HuggingFaceReferenceDetector.GetPath(argument))).ToList();
         if (matches.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, "no-such-model",

@@ -84,7 +84,7 @@ internal static class DonateCommand
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
         DonatedFolderReport.Print("donate", session, reply);
         if (reply.Donations.Count == 0) return ExitCode.Ok;
-        var path = reply.Donations is [var only] ? ShellText.Quote(only.Path) : "PATH";
+        var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
         session.PrintHint($"To take it back: weightswarm donate 0 {path}");
         return ExitCode.Ok;

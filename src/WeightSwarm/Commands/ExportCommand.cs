@@ -117,7 +117,7 @@ internal static class ExportCommand
     /// </summary>
     private static async Task<string> ReportDamageAsync(DaemonConnection daemon, ModelInfo model)
     {
-        var name = ShellText.Quote(model.InfoHashV2);
+        var name = ShellQuoting.Quote(model.InfoHashV2);
         try
         {
             using var call = daemon.Client.Verify(new VerifyRequest { Model = model.InfoHashV2 }, daemon.Streaming());

@@ -45,7 +45,8 @@ internal static class FindCommand
         if (Directory.Exists(query) && (query.StartsWith('.') || Path.IsPathRooted(query)))
             throw new CliException(
                 ExitCode.Usage, "usage",
-                $"'{query}' is a folder: run `weightswarm adopt {ShellText.Quote(query)}` to see whether the network " +
+                $"'{query}' is a folder: run `weightswarm adopt {ShellQuoting.Quote(query)}` to see whether the " +
+                $"network " +
                 "has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };
         var sha256 = await ProgressDisplay.ShowAsync(

@@ -26,7 +26,7 @@ internal static class HealthCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = options.Model }, daemon.Unary());
         session.Print("health", json => WriteJson(json, reply),
-            text => new HealthText(reply, session.Terminal.Clock).Write(text));
+            text => new ModelHealthTextReport(reply, session.Terminal.Clock).Write(text));
         return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.BelowThin : ExitCode.Ok;
     }
 
@@ -40,7 +40,7 @@ internal static class HealthCommand
         if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);
         if (reply.CutOff) json.WriteBoolean("cut_off", true);
         json.WriteString("basis", reply.Basis);
-        LossProbabilityText.WriteLifetime(json, reply.Lifetime);
+        LossProbabilityFormatter.WriteLifetime(json, reply.Lifetime);
     }
 
     private static void WriteModel(Utf8JsonWriter json, ModelHealth model)

@@ -39,7 +39,8 @@ internal static class HuggingFaceAddRunner
                 ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
             : arguments.Where(
-                argument => !Path.Exists(argument) && (hasHub || HuggingFaceReferenceText.IsModelReference(argument)))
+                argument => !Path.Exists(argument)
+                && (hasHub || HuggingFaceReferenceDetector.IsModelReference(argument)))
                 .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
         throw new CliException(

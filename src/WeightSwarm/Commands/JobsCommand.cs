@@ -70,7 +70,7 @@ internal static class JobsCommand
         var table = new Table(">JOB", "MODEL", "?REVISION", "?>SIZE", "STATE");
         foreach (var job in reply.Jobs)
             table.Add(
-                FormattableString.Invariant($"{job.Number}"), job.Model, DisplayText.Abbreviate(job.Revision),
+                FormattableString.Invariant($"{job.Number}"), job.Model, DisplayFormatter.Abbreviate(job.Revision),
                 ByteSize.FormatCompact(job.Bytes), FormatState(job));
         text.Table(table);
     }

@@ -51,7 +51,7 @@ internal static class LsCommand
         foreach (var model in reply.Models)
         {
             table.Add(
-                model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
+                model.Name, DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
                 FormatLocalShare(model), MissingFilesFormatter.AppendLabel(model.State, model.Missing));
         }
         text.Table(table);

@@ -37,7 +37,7 @@ internal static class MissingModelDependencies
         foreach (var model in needed)
             text.Line(
                 $"It also needs {model.Name}, which the network does not have: {ByteSize.FormatCompact(model.Bytes)}, "
-                    + DisplayText.OrDash(model.Licence));
+                    + DisplayFormatter.OrDash(model.Licence));
         return AddCommand.AskYesNo(session, needed.Count == 1 ? "Publish that too?" : "Publish those too?");
     }
 

@@ -83,7 +83,8 @@ internal static class NetworkCommand
         yield return "The new network gets the catalogue and the rules, but no members or curators. Members keep " +
             "their copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
-            yield return $"The curators were {string.Join(", ", current.Curators.Select(DisplayText.Abbreviate))}. " +
+            yield return $"The curators were " +
+                $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. " +
                 "To add one " +
                 "again after it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)

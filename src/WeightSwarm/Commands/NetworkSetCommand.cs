@@ -75,7 +75,7 @@ internal static class NetworkSetCommand
             },
             text =>
             {
-                text.Fact("Model", $"{reply.Name}@{DisplayText.Abbreviate(reply.Revision)}");
+                text.Fact("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
                 text.Fact(
                     "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
                 text.Notes(reply.Notes);

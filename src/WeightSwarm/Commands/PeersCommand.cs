@@ -71,11 +71,12 @@ internal static class PeersCommand
             "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
         foreach (var peer in reply.Peers)
             table.Add(
-                DisplayText.Abbreviate(peer.NodeId), FormatLiveness(peer), ByteSize.FormatCompact(peer.DonatedBytes),
-                ByteSize.FormatCompact(peer.FreeBytes), Cell.FromNumber(peer.SlicesHeld),
-                DisplayText.OrDash(peer.Address),
+                DisplayFormatter.Abbreviate(peer.NodeId), FormatLiveness(peer),
+                ByteSize.FormatCompact(peer.DonatedBytes),
+                ByteSize.FormatCompact(peer.FreeBytes), TableCell.FromNumber(peer.SlicesHeld),
+                DisplayFormatter.OrDash(peer.Address),
                 FormatLink(peer), peer.Connected
-                    ? $"{peer.RttMs} ms" : "-", FormatNumber(peer.Score), DisplayText.OrDash(peer.Version));
+                    ? $"{peer.RttMs} ms" : "-", FormatNumber(peer.Score), DisplayFormatter.OrDash(peer.Version));
         return table;
     }
 
@@ -85,8 +86,9 @@ internal static class PeersCommand
         var table = new Table("REFUSED", "ADDRESS", ">FOR", ">TIMES", "WHY");
         foreach (var ban in reply.Bans)
             table.Add(
-                DisplayText.Abbreviate(ban.NodeId), ban.Address,
-                DurationText.Format(TimeSpan.FromSeconds(ban.SecondsLeft)), Cell.FromNumber(ban.Times), ban.Reason);
+                DisplayFormatter.Abbreviate(ban.NodeId), ban.Address,
+                DurationFormatter.Format(TimeSpan.FromSeconds(ban.SecondsLeft)), TableCell.FromNumber(ban.Times),
+                ban.Reason);
         text.Line();
         text.Table(table);
     }
@@ -98,5 +100,5 @@ internal static class PeersCommand
 
     private static string FormatLiveness(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness
-        : $"{peer.Liveness}, {DurationText.Format(TimeSpan.FromSeconds(peer.AbsentS))}";
+        : $"{peer.Liveness}, {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))}";
 }

@@ -110,6 +110,6 @@ internal static class PlanCommand
     {
         < 0 => "-",
         0 => "now",
-        _ => $"in {DurationText.Format(TimeSpan.FromMilliseconds(line.DueInMs))}",
+        _ => $"in {DurationFormatter.Format(TimeSpan.FromMilliseconds(line.DueInMs))}",
     };
 }

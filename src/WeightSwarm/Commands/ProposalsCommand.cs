@@ -67,7 +67,7 @@ internal static class ProposalsCommand
         var reply = await daemon.Client.AcceptProposalAsync(
             new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
         session.PrintMessage(
-            $"{options.Model} is now in the catalogue; 'weightswarm health {ShellText.Quote(options.Model)}' " +
+            $"{options.Model} is now in the catalogue; 'weightswarm health {ShellQuoting.Quote(options.Model)}' " +
             "shows its copies");
         return Print(session, reply);
     }
@@ -116,10 +116,10 @@ internal static class ProposalsCommand
         var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");
         foreach (var proposal in reply.Proposals)
             table.Add(
-                proposal.Name, DisplayText.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
-                DisplayText.OrDash(proposal.Licence), proposal.Own
-                    ? "this node" : DisplayText.Abbreviate(proposal.Proposer),
-                DisplayText.FormatAge(proposal.ProposedMs, now), FormatState(proposal));
+                proposal.Name, DisplayFormatter.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
+                DisplayFormatter.OrDash(proposal.Licence), proposal.Own
+                    ? "this node" : DisplayFormatter.Abbreviate(proposal.Proposer),
+                DisplayFormatter.FormatAge(proposal.ProposedMs, now), FormatState(proposal));
         text.Table(table);
     }
 

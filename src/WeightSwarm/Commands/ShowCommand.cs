@@ -135,7 +135,7 @@ internal static class ShowCommand
         var unlisted = UncataloguedModelMessages.Explain(model);
         text.Fact("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
             : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
-                $"{DisplayText.FormatAge(model.AddedMs, now)}");
+                $"{DisplayFormatter.FormatAge(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
@@ -147,8 +147,8 @@ internal static class ShowCommand
             text.Fact("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
                 + (ModelDependencyFormatter.IsMissing(needed)
                     ? ModelDependencyFormatter.FormatRemedy(needed) : ModelDependencyFormatter.FormatState(needed)));
-        text.Fact("Licence", DisplayText.OrDash(model.Licence));
-        text.Fact("Source", DisplayText.OrDash(model.Source));
+        text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
+        text.Fact("Source", DisplayFormatter.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
@@ -156,13 +156,14 @@ internal static class ShowCommand
         if (reply.Read is { } read) text.Fact("Last read", ModelLastReadReport.Format(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",
-                $"'weightswarm show {ShellText.Quote(model.Name)} --proof' shows which commit the files belong to");
-        text.Fact("Magnet", $"'weightswarm show {ShellText.Quote(model.Name)} --magnet' prints the link");
+                $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
+        text.Fact("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
         text.Line();
         var files = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in reply.Files)
             files.Add(
-                ByteSize.FormatCompact(file.Bytes), DisplayText.OrDash(DisplayText.Abbreviate(file.Sha256)), file.Path);
+                ByteSize.FormatCompact(file.Bytes), DisplayFormatter.OrDash(DisplayFormatter.Abbreviate(file.Sha256)),
+                file.Path);
         text.Table(files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply);
@@ -175,9 +176,10 @@ internal static class ShowCommand
         foreach (var holder in reply.Holders)
         {
             table.Add(
-                $"{DisplayText.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
-                Cell.FromNumber(holder.Slices), Cell.FromNumber(holder.SlicesVerified), holder.Counted ? "yes" : "no",
-                holder.Online ? "online" : $"{DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
+                $"{DisplayFormatter.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
+                TableCell.FromNumber(holder.Slices), TableCell.FromNumber(holder.SlicesVerified), holder.Counted
+                    ? "yes" : "no",
+                holder.Online ? "online" : $"{DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
         }
         text.Table(table);
     }

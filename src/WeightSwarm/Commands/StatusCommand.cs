@@ -21,13 +21,13 @@ internal static class StatusCommand
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
         session.Print("status", json => StatusJsonFields.Write(json, reply), text =>
         {
-            StatusText.Write(
+            StatusSummaryPrinter.Write(
                 text, reply,
                 [.. reply.Troubles.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))],
                 session.Terminal.Clock);
             if (!text.IsWide) return;
             text.Line();
-            NodeDetailsText.Write(text, reply, session.Terminal.Clock);
+            NodeDetailsPrinter.Write(text, reply, session.Terminal.Clock);
         });
         return ExitCode.Ok;
     }

@@ -57,7 +57,7 @@ internal static class WatchMode
                     when (!session.Cancellation.IsCancellationRequested && GetErrorMessage(e) is { } message)
                 {
                     // Keep polling: the daemon may be restarting.
-                    problem = $"{DisplayText.ToPrintable(message)}\nLast output:\n\n";
+                    problem = $"{DisplayFormatter.ToPrintable(message)}\nLast output:\n\n";
                 }
             }
         }

@@ -56,7 +56,7 @@ internal static class WhyCommand
     private static void WriteText(TextOutput text, WhyReply reply)
     {
         var model = reply.Model;
-        text.Line($"{model.Name}@{DisplayText.Abbreviate(model.Revision)}: {model.TargetCopies} " +
+        text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: {model.TargetCopies} " +
             $"{(model.TargetCopies == 1 ? "copy" : "copies")} wanted"
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
@@ -65,10 +65,10 @@ internal static class WhyCommand
         {
             text.Line();
             var parts = first.Slice == 0 && last + 1 == reply.Model.Slices
-                ? "All parts" : DisplayText.FormatSliceRange(first.Slice, last);
+                ? "All parts" : DisplayFormatter.FormatSliceRange(first.Slice, last);
             text.Line($"{parts}: {FormatCopies(first)}");
             foreach (var copy in first.Copies)
-                text.Hanging($"  {DisplayText.Abbreviate(copy.NodeId)}   ", FormatVerdict(copy));
+                text.Hanging($"  {DisplayFormatter.Abbreviate(copy.NodeId)}   ", FormatVerdict(copy));
             text.Hanging("  next: ", first.Next);
         }
     }

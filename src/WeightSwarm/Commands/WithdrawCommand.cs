@@ -33,7 +33,7 @@ internal static class WithdrawCommand
                 "also added it"
             : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
                 "Holders can free the space with `weightswarm unshare " +
-                $"{ShellText.Quote($"{reply.Name}@{reply.Revision}")} --now`"));
+                $"{ShellQuoting.Quote($"{reply.Name}@{reply.Revision}")} --now`"));
         return ExitCode.Ok;
     }
 }

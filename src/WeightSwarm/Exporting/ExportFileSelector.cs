@@ -28,7 +28,7 @@ internal static class ExportFileSelector
             throw new CliException(
                 ExitCode.Usage, "several-files",
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
-                    + ShellText.Quote(weights[0].Path))
+                    + ShellQuoting.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
         var projector = projectors.Count == 1 ? projectors[0] : null;
         EnsureLocal(model, projector is null ? weights : [weights[0], projector]);
@@ -66,7 +66,7 @@ internal static class ExportFileSelector
         throw new CliException(
             ExitCode.NotFound, "no-such-file",
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
-                + $"'weightswarm show {ShellText.Quote(model.Model.Name)}' lists its files");
+                + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
     }
 
     private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
@@ -78,7 +78,8 @@ internal static class ExportFileSelector
             ExitCode.Incomplete, "not-here",
             $"{missing.Count} of {files.Count} files are missing, incomplete or stored in several parts here: " +
             $"{string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
-            $"{ShellText.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
+            $"{ShellQuoting.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete " +
+            $"ones");
     }
 
     private static bool IsProjector(LocatedFileInfo file) =>

@@ -123,7 +123,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
                     + (reserve == 0 ? "" : "; to link your own file instead of copying it, make it read-only: " +
-                        $"`chmod a-w {ShellText.Quote(file.Place)}`"));
+                        $"`chmod a-w {ShellQuoting.Quote(file.Place)}`"));
         digest.Verify(file, source, target);
     }
 

@@ -24,7 +24,7 @@ internal static class AddPreviewReport
             text.Line(GetHeadline(model));
             if (model.Problem is not null) continue;
             text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
-            text.Fact("Licence", DisplayText.OrDash(model.Licence));
+            text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
             text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
                 text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
@@ -50,7 +50,8 @@ internal static class AddPreviewReport
     private static string GetHeadline(PreviewInfo model)
     {
         if (model.Problem is { } problem) return $"Cannot be added: {FormatProblem(model.Path, problem.Message)}";
-        var name = model.Revision.Length > 0 ? $"{model.Name}@{DisplayText.Abbreviate(model.Revision)}" : model.Name;
+        var name = model.Revision.Length > 0 ? $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}"
+            : model.Name;
         return model.Held ? $"Already shared and unchanged: {model.Alike}"
             : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: already catalogued"
             : model.Name.Length == 0 ? $"Seems to be {model.Alike}, which is catalogued"

@@ -61,7 +61,7 @@ internal static class AddReport
     private static void Write(TextOutput text, AddResult result)
     {
         var model = result.Model;
-        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayText.Abbreviate(model.Revision)}");
+        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
             + Plural.Format(model.Slices, "part"));
@@ -70,7 +70,8 @@ internal static class AddReport
             + (result.Preserved && !result.Held ? "" : ", including this one"));
         text.Fact("Copies", result.Proposed
             ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows the status"
-            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellText.Quote(model.Name)}' shows how many exist");
+            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
+                $"exist");
         text.Notes(result.Notes);
     }
 

@@ -39,7 +39,7 @@ internal static class AdoptReport
             text.Line(row.HasNoName
                 ? $"Cannot identify {row.Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
                 : $"The licence of {row.Title} is unknown: share it with `weightswarm adopt " +
-                    $"{ShellText.Quote(row.Title)} --licence SPDX`");
+                    $"{ShellQuoting.Quote(row.Title)} --licence SPDX`");
         foreach (var row in weights.Where(row => row.CanBeShared && row.PrivateReason.Length > 0))
             text.Line(row.SkipNotice);
         foreach (var unreadable in rows.Select(row => row.Status.Unreadable).Where(why => why.Length > 0).Distinct())
@@ -56,7 +56,8 @@ internal static class AdoptReport
         {
             var isUnique = row.Model.Revision.Length == 0 || rows.Count(other => other.Title == row.Title) == 1;
             table.Add(
-                formatTitle(row, isUnique ? row.Title : $"{row.Title}@{DisplayText.Abbreviate(row.Model.Revision)}"),
+                formatTitle(
+                    row, isUnique ? row.Title : $"{row.Title}@{DisplayFormatter.Abbreviate(row.Model.Revision)}"),
                 row.Model.Store.Tool, ByteSize.FormatCompact(row.Model.Bytes), row.StatusText);
         }
         return table;

@@ -26,8 +26,8 @@ internal static class CatalogueSubmissionReport
         var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
         foreach (var (index, model) in models.Index())
             table.Add(
-                $"{index + 1}", model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                model.SlicesHeld == model.Slices
+                $"{index + 1}", model.Name, DisplayFormatter.Abbreviate(model.Revision),
+                ByteSize.FormatCompact(model.Bytes), model.SlicesHeld == model.Slices
                     ? "all" : $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}",
                 model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));
         text.Table(table);

@@ -36,7 +36,7 @@ internal static class DiagnosticReport
     {
         const string program = "weightswarm ";
         if (session.StateOption is not { Length: > 0 } state) return diagnostic;
-        var prefix = $"{program}--state {ShellText.Quote(Path.GetFullPath(state))} ";
+        var prefix = $"{program}--state {ShellQuoting.Quote(Path.GetFullPath(state))} ";
         var adjusted = diagnostic.Clone();
         adjusted.Remedy = diagnostic.Remedy.Replace($"`{program}", $"`{prefix}", StringComparison.Ordinal)
             .Replace($"{prefix}--state", $"{program}--state", StringComparison.Ordinal);
@@ -95,7 +95,8 @@ internal static class DiagnosticReport
         if (now is null) return;
         foreach (var diagnostic in need)
         {
-            var seen = diagnostic.SinceMs > 0 ? $", seen {DisplayText.FormatAge(diagnostic.SinceMs, now.Value)}" : "";
+            var seen = diagnostic.SinceMs > 0 ? $", seen {DisplayFormatter.FormatAge(diagnostic.SinceMs, now.Value)}"
+                : "";
             text.Line($"{indent}({diagnostic.Name}{seen})");
         }
     }

@@ -52,7 +52,7 @@ internal static class DonatedFolderReport
         {
             table.Add(
                 donation.Path, ByteSize.FormatCompact(donation.QuotaBytes), ByteSize.FormatCompact(donation.UsedBytes),
-                Cell.FromNumber(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
+                TableCell.FromNumber(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
                 ByteSize.FormatCompact(donation.ReserveBytes), ByteSize.FormatCompact(donation.VolumeFreeBytes),
                 donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
         }

@@ -13,7 +13,8 @@ internal static class DownloadOriginStatusFormatter
     /// follow the model's name.
     /// </summary>
     public static string DescribeChange(ModelHealth model, DateTimeOffset now) =>
-        $"{model.Origin.Words}, first seen {DisplayText.FormatAge(model.Origin.SinceMs, now)}. Its target is now " +
+        $"{model.Origin.Words}, first seen {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. Its target is " +
+        $"now " +
         $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>

@@ -13,7 +13,7 @@ internal static class FindReport
         {
             var model = found.Model;
             text.Line(
-                $"{model.Name}@{DisplayText.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
+                $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
                 $"{FormatState(found)}");
             foreach (var file in found.Files)
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
@@ -40,8 +40,8 @@ internal static class FindReport
 
     private static string FormatRestoreCommand(FoundInfo found)
     {
-        var name = ShellText.Quote($"{found.Model.Name}@{DisplayText.Abbreviate(found.Model.Revision)}");
-        var files = string.Concat(found.Files.Select(file => $" --files {ShellText.Quote(file.Path)}"));
+        var name = ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
+        var files = string.Concat(found.Files.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));
         return $"weightswarm restore {name} DIR{files}";
     }
 }

@@ -61,7 +61,7 @@ internal static class JsonOutput
 
     /// <summary>Writes Unix milliseconds as an ISO 8601 time, or null for 0, which means "unknown".</summary>
     public static void WriteTime(this Utf8JsonWriter writer, string name, ulong unixMs) =>
-        writer.WriteString(name, unixMs == 0 ? null : DisplayText.FormatIsoTime(unixMs));
+        writer.WriteString(name, unixMs == 0 ? null : DisplayFormatter.FormatIsoTime(unixMs));
 
     private static void WriteObject(TextWriter destination, Action<Utf8JsonWriter> fields)
     {

@@ -34,7 +34,7 @@ internal sealed record LocalModelSharingCandidate(DiscoveredModel Model, Standin
 
     /// <summary>Message that explains why the model is skipped and how to share it anyway.</summary>
     public string SkipNotice => $"{Title} {PrivateReason}, so it is shared only if you name it: `weightswarm adopt "
-        + ShellText.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
+        + ShellQuoting.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
             : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name) + "`";
 
     /// <summary>Why the model cannot be shared, as a phrase to follow its name; empty if it can.</summary>
@@ -45,7 +45,7 @@ internal sealed record LocalModelSharingCandidate(DiscoveredModel Model, Standin
         : !Model.HasWeights ? "has no weight files"
         : Status.IsTooSmall
             ? $"does not contain a complete part of the catalogued model {Status.Model}: 'weightswarm restore " +
-                $"{ShellText.Quote(Status.Model)} DIR' downloads the rest"
+                $"{ShellQuoting.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 
     public string StatusText =>

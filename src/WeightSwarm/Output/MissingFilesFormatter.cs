@@ -13,7 +13,7 @@ internal static class MissingFilesFormatter
     public static string DescribeExtent(string extent, string name, string revision)
     {
         // A selection's revision is its commit, a plus sign and a suffix.
-        var add = $"`weightswarm add {ShellText.Quote($"{name}@{revision.Split('+')[0]}")}`";
+        var add = $"`weightswarm add {ShellQuoting.Quote($"{name}@{revision.Split('+')[0]}")}`";
         return extent switch
         {
             "selection" => $"only some files of the commit are kept; {add} adds the whole repository",
@@ -52,7 +52,7 @@ internal static class MissingFilesFormatter
     public static void WriteLine(TextOutput text, string name, string revision, MissingFiles? missing)
     {
         if (missing is null) return;
-        text.Sentence($"{name}@{DisplayText.Abbreviate(revision)}: {IncompleteLabel}; " +
+        text.Sentence($"{name}@{DisplayFormatter.Abbreviate(revision)}: {IncompleteLabel}; " +
             $"{FormatFiles(missing.Count, missing.Paths)}");
     }
 }

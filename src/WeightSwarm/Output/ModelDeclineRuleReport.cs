@@ -28,7 +28,8 @@ internal static class ModelDeclineRuleReport
         text.Line();
         text.Line("This node already stores matching data, which is kept, still counts and is still shared:");
         foreach (var held in added.Held)
-            text.Line($"  {held.Model}@{DisplayText.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+            text.Line(
+                $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
         if (added.Held.Any(held => !held.InPlace))
             text.Line("To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH");
@@ -44,8 +45,8 @@ internal static class ModelDeclineRuleReport
         var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");
         foreach (var rule in reply.Rules)
             table.Add(
-                Cell.FromNumber(rule.Number), rule.Words, Cell.FromNumber((ulong)rule.Models.Count),
-                Cell.FromNumber((ulong)rule.Held.Count), DisplayText.OrDash(rule.Reason));
+                TableCell.FromNumber(rule.Number), rule.Words, TableCell.FromNumber((ulong)rule.Models.Count),
+                TableCell.FromNumber((ulong)rule.Held.Count), DisplayFormatter.OrDash(rule.Reason));
         text.Table(table);
     }
 

@@ -35,5 +35,5 @@ internal static class ModelDependencyFormatter
 
     /// <summary>Describes a missing dependency and the command that adds it.</summary>
     public static string FormatRemedy(NeededInfo needed) =>
-        $"{FormatState(needed)}. Add it: 'weightswarm add {ShellText.Quote(needed.Model)}'";
+        $"{FormatState(needed)}. Add it: 'weightswarm add {ShellQuoting.Quote(needed.Model)}'";
 }

@@ -25,7 +25,7 @@ internal static class ModelLastReadReport
     public static void WriteText(TextOutput text, IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
     {
         foreach (var read in reads.OrderBy(read => read.ReadMs).Take(MaxShown))
-            text.Fact("Last read", $"{read.Name}@{DisplayText.Abbreviate(read.Revision)}: {Format(read, now)}");
+            text.Fact("Last read", $"{read.Name}@{DisplayFormatter.Abbreviate(read.Revision)}: {Format(read, now)}");
         if (reads.Count > MaxShown)
             text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
     }
@@ -35,7 +35,7 @@ internal static class ModelLastReadReport
     {
         var suspect = read.SlicesDoubted == 0 ? ""
             : $"; {Plural.Format(read.SlicesDoubted, "part")} suspect, being re-verified and repaired";
-        return DisplayText.FormatAge(read.ReadMs, now) + suspect;
+        return DisplayFormatter.FormatAge(read.ReadMs, now) + suspect;
     }
 
     private static ModelReadInfo? FindOldest(IEnumerable<ModelReadInfo> reads) =>

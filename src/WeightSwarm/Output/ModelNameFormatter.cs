@@ -10,5 +10,5 @@ internal sealed class ModelNameFormatter(IEnumerable<(string Name, string Revisi
 
     /// <summary>Returns "org/model" or "org/model@d3bb257b8e3b".</summary>
     public string Format(string name, string revision) =>
-        _ambiguous.Contains(name) ? $"{name}@{DisplayText.Abbreviate(revision)}" : name;
+        _ambiguous.Contains(name) ? $"{name}@{DisplayFormatter.Abbreviate(revision)}" : name;
 }

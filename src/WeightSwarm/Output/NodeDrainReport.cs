@@ -23,8 +23,8 @@ internal static class NodeDrainReport
         var table = new Table("TRASH OF", ">?PARTS", ">SIZE", "?WHY", "COPIES ELSEWHERE", "DELETED");
         foreach (var item in trash)
             table.Add(
-                FormatName(item.Model, item.Revision), Cell.FromNumber(item.Slices), ByteSize.FormatCompact(item.Bytes),
-                item.Reason,
+                FormatName(item.Model, item.Revision), TableCell.FromNumber(item.Slices),
+                ByteSize.FormatCompact(item.Bytes), item.Reason,
                 item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
                 FormatTimeUntil(item.EmptiedMs, now));
         text.Table(table);
@@ -69,19 +69,19 @@ internal static class NodeDrainReport
         foreach (var release in releases)
             table.Add(
                 FormatName(release.Model, release.Revision),
-                DisplayText.FormatSliceRange(release.FirstSlice, release.LastSlice),
+                DisplayFormatter.FormatSliceRange(release.FirstSlice, release.LastSlice),
                 ByteSize.FormatCompact(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
                 release.Phase, release.WaitsFor);
         return table;
     }
 
     private static string FormatName(string model, string revision) =>
-        revision.Length == 0 ? DisplayText.Abbreviate(model) : $"{model}@{DisplayText.Abbreviate(revision)}";
+        revision.Length == 0 ? DisplayFormatter.Abbreviate(model) : $"{model}@{DisplayFormatter.Abbreviate(revision)}";
 
     private static string FormatTimeUntil(ulong unixMs, DateTimeOffset now)
     {
         var span = DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs) - now;
-        return span <= TimeSpan.Zero ? "now" : $"in {DurationText.Format(span)}";
+        return span <= TimeSpan.Zero ? "now" : $"in {DurationFormatter.Format(span)}";
     }
 
     private static void WriteRelease(Utf8JsonWriter writer, ReleaseInfo release)

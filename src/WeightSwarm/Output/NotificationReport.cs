@@ -46,7 +46,7 @@ internal static class NotificationReport
             text.Line(receiver.Address);
             var description = receiver.ForLife ? "heartbeat every five minutes while this node is running"
                 : receiver.ToldMs == 0 ? "notified of problems; nothing sent yet"
-                : $"notified of problems; last sent {DisplayText.FormatAge(receiver.ToldMs, now)}";
+                : $"notified of problems; last sent {DisplayFormatter.FormatAge(receiver.ToldMs, now)}";
             text.Hanging("  ", description + (receiver.IsConfigured ? " (from the configuration)" : ""));
             if (receiver.Problem.Length > 0) text.Hanging("  ", $"Delivery is failing: {receiver.Problem}.");
         }

@@ -57,8 +57,8 @@ internal static class OfflineDiskReport
         var table = new Table("NAME", "?REVISION", "?ID", "?>SIZE", ">FOUND", "STATE");
         foreach (var model in models)
             table.Add(
-                model.Entry?.Model ?? "-", DisplayText.Abbreviate(model.Entry?.Revision ?? "-"),
-                DisplayText.Abbreviate(model.Id),
+                model.Entry?.Model ?? "-", DisplayFormatter.Abbreviate(model.Entry?.Revision ?? "-"),
+                DisplayFormatter.Abbreviate(model.Id),
                 FormatSize(model.Entry?.Bytes), FormatSize(model.PresentBytes), GetState(model, verified));
         text.Table(table);
         foreach (var model in isWide ? models : [])

@@ -38,7 +38,7 @@ internal static class ProgressDisplay
 
     private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
-        task.Description = Markup.Escape(DisplayText.ToPrintable(phase));
+        task.Description = Markup.Escape(DisplayFormatter.ToPrintable(phase));
         task.MaxValue = Math.Max(1, total);
         task.Value = done;
     };

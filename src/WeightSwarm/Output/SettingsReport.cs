@@ -13,7 +13,7 @@ internal static class SettingsReport
             text.Line();
             var table = new Table("SETTING", "VALUE", "FROM");
             foreach (var setting in reply.Settings)
-                table.Add(setting.Name, DisplayText.OrDash(setting.Value), FormatSource(setting));
+                table.Add(setting.Name, DisplayFormatter.OrDash(setting.Value), FormatSource(setting));
             text.Table(table);
             if (reply.Faults.Count == 0) return;
             text.Line();
@@ -70,7 +70,7 @@ internal static class SettingsReport
     private static void WritePendingRestart(TextOutput text, SettingsReply reply)
     {
         foreach (var setting in reply.Settings.Where(setting => setting.Restart is not null))
-            text.Line($"{setting.Name} will be {DisplayText.OrDash(setting.Restart.Value)} after a restart.");
+            text.Line($"{setting.Name} will be {DisplayFormatter.OrDash(setting.Restart.Value)} after a restart.");
     }
 
     private static string FormatFile(SettingsReply reply) => reply.HasFile ? reply.File
@@ -80,7 +80,7 @@ internal static class SettingsReport
     {
         { Problem.Length: > 0 } => $"{setting.Place}; not applied yet: {setting.Problem}",
         { Restart: { } restart } =>
-            $"{setting.Place}; after a restart {DisplayText.OrDash(restart.Value)} ({restart.Place})",
+            $"{setting.Place}; after a restart {DisplayFormatter.OrDash(restart.Value)} ({restart.Place})",
         { Overruled: { } overruled } => $"{setting.Place}; overrides {overruled.Value} ({overruled.Place})",
         _ => setting.Place,
     };

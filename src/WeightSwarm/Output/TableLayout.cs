@@ -38,7 +38,7 @@ internal sealed class TableLayout
         _table.Columns.Where((_, i) => !_shown.Contains(i)).Select(column => column.Heading);
 
     /// <summary>Returns the lines, headings first. The last column is not padded.</summary>
-    public IEnumerable<IReadOnlyList<Cell>> GetLines() => _widths is null
+    public IEnumerable<IReadOnlyList<TableCell>> GetLines() => _widths is null
         ? _table.Rows.SelectMany(BuildBlock)
         : _table.Rows.SelectMany(row => WrapRow(row, _widths))
             .Prepend(BuildLine([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
@@ -66,9 +66,9 @@ internal sealed class TableLayout
         : Math.Min(_naturalWidths[column], Math.Max(limit, _table.Columns[column].Heading.Length));
 
     /// <summary>Wraps a row into lines so that each cell fits its column.</summary>
-    private IEnumerable<IReadOnlyList<Cell>> WrapRow(Cell[] row, int[] widths)
+    private IEnumerable<IReadOnlyList<TableCell>> WrapRow(TableCell[] row, int[] widths)
     {
-        Cell[] cells = [.. _shown.Select(i => row[i])];
+        TableCell[] cells = [.. _shown.Select(i => row[i])];
         if (TextWrapper.GetWidth(cells[0].Text) > widths[0])
         {
             foreach (var part in TextWrapper.Wrap(cells[0].Text, _width)) yield return [cells[0] with { Text = part }];
@@ -83,10 +83,10 @@ internal sealed class TableLayout
         }
     }
 
-    private Cell[] BuildLine(Cell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
+    private TableCell[] BuildLine(TableCell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
         Pad(cell, widths[i], _table.Columns[_shown[i]].IsRightAligned, isLast: i == cells.Length - 1))];
 
-    private static IEnumerable<Cell> Pad(Cell cell, int width, bool isRight, bool isLast)
+    private static IEnumerable<TableCell> Pad(TableCell cell, int width, bool isRight, bool isLast)
     {
         var padding = new string(' ', Math.Max(0, width - TextWrapper.GetWidth(cell.Text)));
         if (isRight) yield return padding;
@@ -97,26 +97,26 @@ internal sealed class TableLayout
     }
 
     /// <summary>Formats a row too wide for the terminal as its name followed by labelled values.</summary>
-    private IEnumerable<IReadOnlyList<Cell>> BuildBlock(Cell[] row)
+    private IEnumerable<IReadOnlyList<TableCell>> BuildBlock(TableCell[] row)
     {
         var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);
         var name = column.IsRightAligned ? $"{column.Label} {first.Text}" : first.Text;
-        var lines = TextWrapper.Wrap(name, _width).Select(part => new List<Cell> { first with { Text = part } })
+        var lines = TextWrapper.Wrap(name, _width).Select(part => new List<TableCell> { first with { Text = part } })
             .ToList();
         var names = lines.Count;
         foreach (var i in _shown[1..].Where(i => row[i].Text is not ("" or "-")))
         {
-            Cell[] value = [$"{_table.Columns[i].Label}: ", row[i]];
+            TableCell[] value = [$"{_table.Columns[i].Label}: ", row[i]];
             if (lines.Count > names && GetWidth(lines[^1]) + Gap.Length + GetWidth(value) <= _width)
                 lines[^1].AddRange([Gap, .. value]);
             else if (Indent.Length + GetWidth(value) <= _width)
                 lines.Add([Indent, .. value]);
             else
                 lines.AddRange(TextWrapper.Wrap(value[0].Text + value[1].Text, _width - 2 * Indent.Length)
-                    .Select((part, at) => new List<Cell> { at == 0 ? Indent : Indent + Indent, part }));
+                    .Select((part, at) => new List<TableCell> { at == 0 ? Indent : Indent + Indent, part }));
         }
         return lines;
     }
 
-    private static int GetWidth(IEnumerable<Cell> cells) => cells.Sum(cell => TextWrapper.GetWidth(cell.Text));
+    private static int GetWidth(IEnumerable<TableCell> cells) => cells.Sum(cell => TextWrapper.GetWidth(cell.Text));
 }

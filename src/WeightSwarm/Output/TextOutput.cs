@@ -35,12 +35,12 @@ internal sealed class TextOutput
     {
         var content = text.TrimStart(' ');
         var start = text[..^content.Length];
-        if (TextWrapper.GetWidth(text) <= _width) Write([new Cell(text, style)]);
+        if (TextWrapper.GetWidth(text) <= _width) Write([new TableCell(text, style)]);
         else WriteWrapped(start, content, start + Indent, style);
     }
 
     /// <summary>Writes a line without wrapping, for text that will be copied, such as an invite.</summary>
-    public void Unwrapped(string text) => Write([new Cell(text)]);
+    public void Unwrapped(string text) => Write([new TableCell(text)]);
 
     /// <summary>Writes a label and its value, aligned with other such lines.</summary>
     public void Fact(string label, string value)
@@ -72,11 +72,11 @@ internal sealed class TextOutput
         WriteWrapped(start, text, new string(' ', TextWrapper.GetWidth(start)));
 
     /// <summary>Writes a line of cells without wrapping.</summary>
-    public void Write(IEnumerable<Cell> cells)
+    public void Write(IEnumerable<TableCell> cells)
     {
         foreach (var cell in cells)
         {
-            var text = DisplayText.ToPrintable(cell.Text);
+            var text = DisplayFormatter.ToPrintable(cell.Text);
             if (_coloured is not null && cell.Style is not null && text.Length > 0)
                 _coloured.Value.Write(text, cell.Style);
             else _destination.Write(text);
@@ -101,7 +101,7 @@ internal sealed class TextOutput
     {
         foreach (var line in TextWrapper.Wrap(text, Math.Max(MinWrapWidth, _width - indent.Length)))
         {
-            Write([start, new Cell(line, style)]);
+            Write([start, new TableCell(line, style)]);
             start = indent;
         }
     }

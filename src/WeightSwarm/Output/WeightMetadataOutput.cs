@@ -40,7 +40,7 @@ internal static class WeightMetadataOutput
     public static void WriteFacts(this TextOutput text, ModelFactsInfo? facts)
     {
         if (facts is null) return;
-        text.Fact("Weights", $"{DisplayText.OrDash(facts.Architecture)}, "
+        text.Fact("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
         if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
         text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");

@@ -72,10 +72,10 @@ internal static class WhatIfPlanPrinter
             "NAME", "?REVISION", ">NOW", ">THEN", ">REPAIRED", ">?WANTED", "RISK", ">?TO COPY", ">?NOT PLACED");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
-                Cell.FromNumber(model.Median.Copies),
-                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromNumber(model.Median.TargetCopies),
-                Cell.FromRisk(model.Median.Risk),
+                model.Name, DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
+                TableCell.FromNumber(model.Median.Copies),
+                TableCell.FromNumber(model.Median.CopiesRepaired), TableCell.FromNumber(model.Median.TargetCopies),
+                TableCell.FromRisk(model.Median.Risk),
                 FormatSize(model.Median.BytesToCopy), FormatSize(model.Median.BytesUnplaced));
         text.Table(table);
     }
@@ -86,12 +86,12 @@ internal static class WhatIfPlanPrinter
             "NAME", "?REVISION", ">NOW", ">MEDIAN", ">?REPAIRED", "RISK", ">WORST", ">?REPAIRED", ">?WANTED", "RISK");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
-                Cell.FromNumber(model.Median.Copies),
-                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromRisk(model.Median.Risk),
-                Cell.FromNumber(model.Worst.Copies),
-                Cell.FromNumber(model.Worst.CopiesRepaired), Cell.FromNumber(model.Worst.TargetCopies),
-                Cell.FromRisk(model.Worst.Risk));
+                model.Name, DisplayFormatter.Abbreviate(model.Revision), TableCell.FromNumber(model.CopiesNow),
+                TableCell.FromNumber(model.Median.Copies),
+                TableCell.FromNumber(model.Median.CopiesRepaired), TableCell.FromRisk(model.Median.Risk),
+                TableCell.FromNumber(model.Worst.Copies),
+                TableCell.FromNumber(model.Worst.CopiesRepaired), TableCell.FromNumber(model.Worst.TargetCopies),
+                TableCell.FromRisk(model.Worst.Risk));
         text.Table(table);
     }
 

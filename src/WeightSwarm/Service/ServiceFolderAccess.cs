@@ -34,8 +34,9 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             if (IsDonation(folder))
                 throw new CliException(ExitCode.Refused, "folder-taken",
                     $"'{folder}' is a donated folder that belongs to '{owner}'. If its node is gone, run `sudo chown "
-                    + $"-R {ServiceInstaller.User}: {ShellText.Quote(folder)}`, repeat this command, and adopt it with "
-                    + $"`sudo weightswarm donate SIZE {ShellText.Quote(folder)} --take-over`");
+                    + $"-R {ServiceInstaller.User}: {ShellQuoting.Quote(folder)}`, repeat this command, and adopt it " +
+                    $"with "
+                    + $"`sudo weightswarm donate SIZE {ShellQuoting.Quote(folder)} --take-over`");
             throw new CliException(ExitCode.Refused, "folder-taken",
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
@@ -81,7 +82,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (await FindUnreadableAsync(path) is { } unreadable)
             log($"'{unreadable}' is not world-readable, so the service may be unable to read it: fix that with " +
                 "`chmod -R " +
-                $"o+rX {ShellText.Quote(path)}`");
+                $"o+rX {ShellQuoting.Quote(path)}`");
         if (!ServicePathRules.IsHome(path))
         {
             if (await TestAccessAsync("-r", path)) return [];

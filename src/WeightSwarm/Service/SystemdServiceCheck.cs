@@ -18,7 +18,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
         ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `journalctl -u weightswarm`"
         : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
 
-    private string ForegroundCommand => $"weightswarm --state {ShellText.Quote(folder)} daemon";
+    private string ForegroundCommand => $"weightswarm --state {ShellQuoting.Quote(folder)} daemon";
 
     /// <summary>Warns if the service will not start at boot.</summary>
     public async Task<IReadOnlyList<Diagnostic>> CheckEnabledAsync() =>
@@ -37,7 +37,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                 folder == StateFolder.SystemPath
                     ? $"Join its group and log in again: `sudo usermod -aG {ServiceInstaller.User} " +
                         $"{Environment.UserName}`"
-                    : $"It belongs to another user: `sudo weightswarm --state {ShellText.Quote(folder)} doctor`");
+                    : $"It belongs to another user: `sudo weightswarm --state {ShellQuoting.Quote(folder)} doctor`");
         if (IsService) return await DiagnoseServiceAsync();
         var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install" : ForegroundCommand;
         return new Diagnostic(

@@ -78,7 +78,7 @@ public class PlannerBenchmarks
     private int CountPlanSteps(SwarmView view) => new ReplicationPlanner().Plan(view, _own, _now).Steps.Length;
 
     /// <summary>Marks the node holding the most models as absent beyond its grace period.</summary>
-    private ImmutableSortedDictionary<NodeId, NodeView> MarkOneAbsent(SwarmView view)
+    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> MarkOneAbsent(SwarmView view)
     {
         var busiest = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
         return view.Nodes.SetItem(
@@ -109,7 +109,7 @@ public class PlannerBenchmarks
             Self = CreateId(0),
             Policy = new Policy(target, Timings.Real, FailureDomainRule.Subnet, 1L << 30),
             EpochSalt = Hash256.Compute("salt"u8),
-            Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
+            Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NetworkMemberSnapshot
             {
                 Id = CreateId(n),
                 DonatedBytes = 1L << 41,
@@ -119,13 +119,13 @@ public class PlannerBenchmarks
             Models = [.. Enumerable.Range(0, models).Select(m => CreateModel(m, nodes, holdersPerModel, slices))],
         };
 
-    private static ModelView CreateModel(int number, int nodes, int holders, int slices)
+    private static ModelReplicationSnapshot CreateModel(int number, int nodes, int holders, int slices)
     {
         var stride = holders < 4 ? 1 : 4;
-        var statements = Enumerable.Range(0, holders).Select(h => new Holder(
+        var statements = Enumerable.Range(0, holders).Select(h => new ModelSlicesOnNode(
             CreateId(1 + (number * 7 + h) % (nodes - 1)),
             SliceSet.Create(Enumerable.Range(0, slices).Where(s => (s + h) % stride == 0)), SliceSet.Empty, false));
-        return new ModelView(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
+        return new ModelReplicationSnapshot(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
     }
 
     private static Entry CreateEntry(int number, int slices) => new()

@@ -41,7 +41,7 @@ internal sealed class OriginRig : IAsyncDisposable
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
     public DownloadOriginTracker Tracker { get; }
-    public ModelContent Content { get; }
+    public ValidatedModelMetadata Content { get; }
 
     public string Folder => _folder.Make("ours");
 
@@ -105,7 +105,7 @@ internal sealed class OriginRig : IAsyncDisposable
         _folder.Delete();
     }
 
-    private static ModelContent CreateContent(TestTorrent torrent, string origin)
+    private static ValidatedModelMetadata CreateContent(TestTorrent torrent, string origin)
     {
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
         var manifest = Manifest.Create(
@@ -128,6 +128,6 @@ internal sealed class OriginRig : IAsyncDisposable
             SliceLeaves = ImmutableArray.Create((int)(metainfo.Bytes >> 14) + metainfo.Files.Length),
             Origin = origin,
         };
-        return new ModelContent(entry, manifest, metainfo);
+        return new ValidatedModelMetadata(entry, manifest, metainfo);
     }
 }

@@ -123,7 +123,7 @@ public sealed class DiskRemedyTests
     public async Task DiskFull_DonateLess()
     {
         await using var rig = await StartWithLastCopyAsync();
-        var filling = await rig.Machine.RunAsync($"cat /dev/zero >{ShellText.Quote(rig.Disk)}/photos");
+        var filling = await rig.Machine.RunAsync($"cat /dev/zero >{ShellQuoting.Quote(rig.Disk)}/photos");
         Assert.NotEqual(0, filling.ExitCode);
         var problem = await rig.WaitForAsync("disk-full");
 

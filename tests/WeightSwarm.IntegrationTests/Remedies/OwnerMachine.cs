@@ -58,7 +58,7 @@ internal sealed class OwnerMachine : IAsyncDisposable
 
     /// <summary>Runs a program that must succeed.</summary>
     public async Task MustAsync(params string[] words) =>
-        (await RunAsync(string.Join(' ', words.Select(ShellText.Quote)))).Succeeded();
+        (await RunAsync(string.Join(' ', words.Select(ShellQuoting.Quote)))).Succeeded();
 
     /// <summary>
     /// Mounts a new disk that is listed in the fstab, and returns its mount point. The contents survive unmounting.

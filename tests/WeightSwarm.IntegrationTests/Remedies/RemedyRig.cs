@@ -102,7 +102,7 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
             Assert.Matches(Placeholder(), placeholder);
             var words = command.Split(' ');
             Assert.Contains(placeholder, words);
-            command = string.Join(' ', words.Select(word => word == placeholder ? ShellText.Quote(value) : word));
+            command = string.Join(' ', words.Select(word => word == placeholder ? ShellQuoting.Quote(value) : word));
         }
         return (await machine.RunAsync(command)).Succeeded();
     }

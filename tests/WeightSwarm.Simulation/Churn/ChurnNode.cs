@@ -38,8 +38,10 @@ internal sealed class ChurnNode
     public long OffSinceMs { get; set; }
     /// <summary>Incremented whenever the node goes offline or returns, which invalidates earlier timers.</summary>
     public int Generation { get; set; }
-    /// <summary>Presence as seen by other nodes; <see cref="NodePresence.Lost"/> once its lease has expired.</summary>
-    public NodePresence ObservedPresence { get; set; } = NodePresence.Lost;
+    /// <summary>
+    /// Presence as seen by other nodes; <see cref="NodeOnlineStatus.Lost"/> once its lease has expired.
+    /// </summary>
+    public NodeOnlineStatus ObservedPresence { get; set; } = NodeOnlineStatus.Lost;
     /// <summary>Whether it is part of a correlated failure: no longer online, but still recent.</summary>
     public bool IsInCorrelatedFailure { get; set; }
     public bool IsForgotten { get; set; } = true;
@@ -67,7 +69,7 @@ internal sealed class ChurnNode
     /// <summary>Free space as published in its node record.</summary>
     public long PublishedFreeBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
 
-    public bool IsPresent => ObservedPresence == NodePresence.Present;
+    public bool IsPresent => ObservedPresence == NodeOnlineStatus.Present;
 }
 
 /// <summary>A slice being fetched by a node.</summary>
@@ -78,7 +80,7 @@ internal sealed class Transfer
     public ulong Score { get; init; }
     /// <summary>Since when the replica has been needed at this urgency and could be fetched.</summary>
     public long WantedSinceMs { get; init; }
-    public Urgency Urgency { get; init; }
+    public RepairUrgency Urgency { get; init; }
     public int Source { get; set; } = -1;
     public int Percent { get; set; }
     public long ProgressAtMs { get; set; }

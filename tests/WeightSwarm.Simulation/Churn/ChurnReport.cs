@@ -39,10 +39,14 @@ internal static class ChurnReport
             ["U0 claims"] = f.ClaimDelays0.Count,
             ["U0 claim p50 ms"] = ChurnFigures.GetPercentile(f.ClaimDelays0, 50),
             ["U0 claim p99 ms"] = ChurnFigures.GetPercentile(f.ClaimDelays0, 99),
-            ["U0 repaired p99 s"] = ChurnFigures.GetPercentile(f.Repairs[(int)Urgency.U0], 99) / ChurnSettings.Second,
-            ["U0 repaired most s"] = ChurnFigures.GetPercentile(f.Repairs[(int)Urgency.U0], 100) / ChurnSettings.Second,
-            ["U1 repaired p99 s"] = ChurnFigures.GetPercentile(f.Repairs[(int)Urgency.U1], 99) / ChurnSettings.Second,
-            ["U2 repaired p99 s"] = ChurnFigures.GetPercentile(f.Repairs[(int)Urgency.U2], 99) / ChurnSettings.Second,
+            ["U0 repaired p99 s"] =
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U0], 99) / ChurnSettings.Second,
+            ["U0 repaired most s"] =
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U0], 100) / ChurnSettings.Second,
+            ["U1 repaired p99 s"] =
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U1], 99) / ChurnSettings.Second,
+            ["U2 repaired p99 s"] =
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U2], 99) / ChurnSettings.Second,
             ["fetches per day, median"] = median,
             ["fetches per day, peak"] = peak,
             ["trimmed"] = f.Trimmed,

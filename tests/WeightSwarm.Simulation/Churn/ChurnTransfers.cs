@@ -9,7 +9,7 @@ namespace WeightSwarm.Simulation.Churn;
 internal sealed class ChurnTransfers(ChurnWorld world)
 {
     /// <summary>Starts a fetch and claims the slice.</summary>
-    public void Fetch(ChurnNode fetcher, int slice, ulong score, Urgency urgency, long wantedSinceMs)
+    public void Fetch(ChurnNode fetcher, int slice, ulong score, RepairUrgency urgency, long wantedSinceMs)
     {
         var transfer = new Transfer
         {

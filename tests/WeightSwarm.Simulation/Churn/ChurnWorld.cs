@@ -188,13 +188,13 @@ internal sealed class ChurnWorld
 
     private void SwitchOn(ChurnNode node)
     {
-        var was = node.IsForgotten ? NodePresence.Lost : node.ObservedPresence;
+        var was = node.IsForgotten ? NodeOnlineStatus.Lost : node.ObservedPresence;
         (node.On, node.OnSinceMs, node.ReportedFreeBytes) = (true, NowMs, node.FreeBytes);
         node.Generation++;
-        if (was > NodePresence.Recent) _recentNodes++;
-        if (was > NodePresence.Present) Present.Add(node.Number);
+        if (was > NodeOnlineStatus.Recent) _recentNodes++;
+        if (was > NodeOnlineStatus.Present) Present.Add(node.Number);
         var wasForgotten = node.IsForgotten;
-        (node.ObservedPresence, node.IsForgotten) = (NodePresence.Present, false);
+        (node.ObservedPresence, node.IsForgotten) = (NodeOnlineStatus.Present, false);
         // After an absence too short to be noticed, interrupted fetches still have claims; they start afresh.
         foreach (var transfer in node.Fetching.ToList()) Transfers.WithdrawClaim(transfer);
         foreach (var number in node.Held)
@@ -202,7 +202,7 @@ internal sealed class ChurnWorld
             var slice = Slices[number];
             if (wasForgotten) slice.Holders.Add(node.Number);
             AdjustReachable(slice, +1);
-            ShiftCounts(slice, was, NodePresence.Present);
+            ShiftCounts(slice, was, NodeOnlineStatus.Present);
             Policy.OnSliceChanged(number);
         }
         _correlatedFailures.OnPresenceChanged(node);
@@ -262,16 +262,16 @@ internal sealed class ChurnWorld
     {
         var absent = NowMs - node.OffSinceMs;
         var presence = PlannerNodeTable.GetPresence(absent, Timings);
-        SetPresence(node, presence < NodePresence.OverGrace && absent > Policy.GetGraceMs(node)
-            ? NodePresence.OverGrace : presence);
+        SetPresence(node, presence < NodeOnlineStatus.OverGrace && absent > Policy.GetGraceMs(node)
+            ? NodeOnlineStatus.OverGrace : presence);
     }
 
-    private void SetPresence(ChurnNode node, NodePresence presence)
+    private void SetPresence(ChurnNode node, NodeOnlineStatus presence)
     {
         var was = node.ObservedPresence;
         if (presence <= was) return;
         node.ObservedPresence = presence;
-        if (was <= NodePresence.Recent && presence > NodePresence.Recent) _recentNodes--;
+        if (was <= NodeOnlineStatus.Recent && presence > NodeOnlineStatus.Recent) _recentNodes--;
         foreach (var number in node.Held)
         {
             ShiftCounts(Slices[number], was, presence);
@@ -283,7 +283,7 @@ internal sealed class ChurnWorld
     /// <summary>Drops a node's records when its lease expires.</summary>
     private void Forget(ChurnNode node)
     {
-        SetPresence(node, NodePresence.Lost);
+        SetPresence(node, NodeOnlineStatus.Lost);
         node.IsForgotten = true;
         foreach (var number in node.Held)
         {
@@ -294,15 +294,15 @@ internal sealed class ChurnWorld
     }
 
     /// <summary>Moves one replica from one presence level to another in the slice's counts.</summary>
-    private static void ShiftCounts(ChurnSlice slice, NodePresence from, NodePresence to)
+    private static void ShiftCounts(ChurnSlice slice, NodeOnlineStatus from, NodeOnlineStatus to)
     {
-        slice.Present += GetCountDelta(from, to, NodePresence.Present);
-        slice.Online += GetCountDelta(from, to, NodePresence.Online);
-        slice.Recent += GetCountDelta(from, to, NodePresence.Recent);
-        slice.Durable += GetCountDelta(from, to, NodePresence.Grace);
+        slice.Present += GetCountDelta(from, to, NodeOnlineStatus.Present);
+        slice.Online += GetCountDelta(from, to, NodeOnlineStatus.Online);
+        slice.Recent += GetCountDelta(from, to, NodeOnlineStatus.Recent);
+        slice.Durable += GetCountDelta(from, to, NodeOnlineStatus.Grace);
     }
 
-    private static int GetCountDelta(NodePresence from, NodePresence to, NodePresence threshold) =>
+    private static int GetCountDelta(NodeOnlineStatus from, NodeOnlineStatus to, NodeOnlineStatus threshold) =>
         (to <= threshold ? 1 : 0) - (from <= threshold ? 1 : 0);
 
     private void AdjustReachable(ChurnSlice slice, int delta)
@@ -334,7 +334,7 @@ internal sealed class ChurnWorld
         if (!node.IsForgotten) slice.Holders.Add(node.Number);
         if (!node.On) return;
         AdjustReachable(slice, +1);
-        ShiftCounts(slice, NodePresence.Lost, node.ObservedPresence);
+        ShiftCounts(slice, NodeOnlineStatus.Lost, node.ObservedPresence);
     }
 
     /// <summary>Removes a replica that an online node has released.</summary>
@@ -346,7 +346,7 @@ internal sealed class ChurnWorld
         slice.Holders.Remove(node.Number);
         node.FreeBytes += ChurnSettings.SliceBytes;
         AdjustReachable(slice, -1);
-        ShiftCounts(slice, node.ObservedPresence, NodePresence.Lost);
+        ShiftCounts(slice, node.ObservedPresence, NodeOnlineStatus.Lost);
         Figures.Trimmed++;
         Policy.OnSliceChanged(number);
     }

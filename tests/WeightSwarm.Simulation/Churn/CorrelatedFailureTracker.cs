@@ -15,7 +15,7 @@ internal sealed class CorrelatedFailureTracker(ChurnWorld world)
     /// <summary>Updates the marks after a node's presence has changed.</summary>
     public void OnPresenceChanged(ChurnNode changed)
     {
-        if (changed.ObservedPresence is NodePresence.Online or NodePresence.Recent)
+        if (changed.ObservedPresence is NodeOnlineStatus.Online or NodeOnlineStatus.Recent)
             _silent.Add((changed.OffSinceMs, changed.Number));
         else
         {
@@ -32,7 +32,7 @@ internal sealed class CorrelatedFailureTracker(ChurnWorld world)
         foreach (var (_, number) in _silent)
             MarkCorrelated(
                 world.Nodes[number],
-                _correlated[count++] && world.Nodes[number].ObservedPresence == NodePresence.Recent);
+                _correlated[count++] && world.Nodes[number].ObservedPresence == NodeOnlineStatus.Recent);
     }
 
     private void MarkCorrelated(ChurnNode node, bool isCorrelated)

@@ -30,9 +30,9 @@ internal sealed class OpenDeficit
 
 /// <summary>
 /// The daemon's policy, built from Core's rules: <see cref="ReplicaNeedRule"/> for need and urgency,
-/// <see cref="RendezvousHashing"/> for ranking, <see cref="SliceFetchScheduler"/> and <see cref="FetchClaimBudget"/>
-/// for who fetches when, and <see cref="ReplicaDeletionProcedure"/> for releases. Each node runs its own planner pass
-/// once a minute.
+/// <see cref="RendezvousHashing"/> for ranking, <see cref="SliceFetchScheduler"/> and
+/// <see cref="FetchAnnouncementBudget"/> for who fetches when, and <see cref="ReplicaDeletionProcedure"/> for releases.
+/// Each node runs its own planner pass once a minute.
 /// </summary>
 internal sealed class DaemonPolicy : ChurnPolicy
 {
@@ -118,7 +118,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
 
     private void UpdateUnclaimedSince(OpenDeficit deficit, SliceReplicaTally tally)
     {
-        var waits = tally is { Urgency: Urgency.U0, Counts.Claims: 0, Sources: > 0 };
+        var waits = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0, Sources: > 0 };
         deficit.UnclaimedSinceMs = waits ? deficit.UnclaimedSinceMs ?? World.NowMs : null;
     }
 
@@ -166,18 +166,18 @@ internal sealed class DaemonPolicy : ChurnPolicy
             deficit.Order.Add(node.Number);
             if (!MayClaim(node, deficit)) continue;
             deficit.AbleCount++;
-            if (deficit.Tally.Urgency == Urgency.U0) WakeAt(node, GetEarliestPassMs(node));
+            if (deficit.Tally.Urgency == RepairUrgency.U0) WakeAt(node, GetEarliestPassMs(node));
             else Wake(node, World.NowMs);
         }
     }
 
     private static bool MayClaim(ChurnNode node, OpenDeficit deficit) =>
-        !(deficit.Tally.Urgency == Urgency.U0 ? node.IsFull : node.IsBusy);
+        !(deficit.Tally.Urgency == RepairUrgency.U0 ? node.IsFull : node.IsBusy);
 
     /// <summary>Updates whether a node may open another claim, and tops up the candidates of its deficits.</summary>
     private void UpdateBusy(ChurnNode node)
     {
-        var (busy, full) = (IsAtClaimLimit(node, Urgency.U2), IsAtClaimLimit(node, Urgency.U0));
+        var (busy, full) = (IsAtClaimLimit(node, RepairUrgency.U2), IsAtClaimLimit(node, RepairUrgency.U0));
         if ((busy, full) == (node.IsBusy, node.IsFull)) return;
         var before = node.NearDeficits.Keys.Select(slice => (Slice: slice, May: MayClaim(node, _open[slice]))).ToList();
         (node.IsBusy, node.IsFull) = (busy, full);
@@ -189,7 +189,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         }
     }
 
-    private bool IsAtClaimLimit(ChurnNode node, Urgency urgency) =>
+    private bool IsAtClaimLimit(ChurnNode node, RepairUrgency urgency) =>
         node.Fetching.Count > 0 && !CreateBudget(node).TryOpen(ChurnSettings.SliceBytes, urgency);
 
     public bool IsEligible(ChurnNode node, int number) =>
@@ -279,7 +279,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         for (var i = 0; i < steps.Count; i++)
         {
             var number = GetSliceNumber(deficits[i]);
-            if (steps[i].Action == PlanAction.Take) StartFetch(node, deficits[i]);
+            if (steps[i].Action == ReplicationPlanAction.Take) StartFetch(node, deficits[i]);
             else if (node.NearDeficits.ContainsKey(number))
                 node.NearDeficits[number] = GetReevaluationMs(steps[i]);
         }
@@ -295,9 +295,9 @@ internal sealed class DaemonPolicy : ChurnPolicy
     /// <summary>
     /// Deficits held back by the circuit breaker are re-evaluated when it closes, since nothing would change before.
     /// </summary>
-    private long GetReevaluationMs(PlanStep step) =>
-        World.IsCircuitBreakerOpen && step.Urgency > Urgency.U1 ? long.MaxValue
-        : World.NowMs + (step.Action == PlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
+    private long GetReevaluationMs(ReplicationPlanStep step) =>
+        World.IsCircuitBreakerOpen && step.Urgency > RepairUrgency.U1 ? long.MaxValue
+        : World.NowMs + (step.Action == ReplicationPlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
 
     private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, SliceFetchScheduler loop)
     {
@@ -362,7 +362,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         Self = node.Id,
         Policy = World.Setting.Policy,
         EpochSalt = ChurnCatalogue.Salt,
-        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NodeView>.Empty,
+        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NetworkMemberSnapshot>.Empty,
         Models = [],
     };
 
@@ -374,9 +374,9 @@ internal sealed class DaemonPolicy : ChurnPolicy
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };
 
-    private FetchClaimBudget CreateBudget(ChurnNode node)
+    private FetchAnnouncementBudget CreateBudget(ChurnNode node)
     {
-        var budget = new FetchClaimBudget(World.Setting.Policy, GetSituation(node));
+        var budget = new FetchAnnouncementBudget(World.Setting.Policy, GetSituation(node));
         foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
         return budget;
     }

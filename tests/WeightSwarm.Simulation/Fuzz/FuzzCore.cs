@@ -25,7 +25,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         var push = new V1.Push();
         push.Envelopes.AddRange(envelopes.Select(e => ByteString.CopyFrom(e)));
         var id = ByteString.CopyFrom(new byte[Hash256.Size]);
-        var index = new RecordIndex();
+        var index = new RecordReconciliationIndex();
         index.Add(new RecordIndexItem(1, Hash256.Compute([1])));
         V1.Frame[] frames =
         [

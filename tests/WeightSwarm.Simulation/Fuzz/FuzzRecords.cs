@@ -18,12 +18,12 @@ internal sealed class FuzzRecords(FuzzModel model)
     public IEnumerable<(RecordKind Kind, byte[] Subject, IMessage Body)> CreateBodies()
     {
         var modelSubject = model.Entry.ModelId.ToArray();
-        var slice = RecordBodies.CreateSliceSubject(model.Entry.ModelId, 0);
+        var slice = RecordBodyCodec.CreateSliceSubject(model.Entry.ModelId, 0);
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
         var rules = Policy.Default with { Timings = Timings.Drill, Domains = FailureDomainRule.Node };
-        yield return (RecordKind.Charter, [], RecordBodies.MapCharter("x", rules));
-        yield return (RecordKind.Entry, modelSubject, RecordBodies.MapEntry(model.Entry));
+        yield return (RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", rules));
+        yield return (RecordKind.Entry, modelSubject, RecordBodyCodec.MapEntry(model.Entry));
         yield return (RecordKind.Node, [], node);
         yield return (RecordKind.Holding, modelSubject, new V1.Holding { Verified = ByteString.CopyFrom(1) });
         yield return (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 });
@@ -34,9 +34,9 @@ internal sealed class FuzzRecords(FuzzModel model)
         {
             Passes = { new V1.AuditPass { Copy = 1, Slices = ByteString.CopyFrom(1), Ago = 2 } },
         });
-        yield return (RecordKind.Proposal, modelSubject, RecordBodies.MapProposal(model.Entry, "note"));
+        yield return (RecordKind.Proposal, modelSubject, RecordBodyCodec.MapProposal(model.Entry, "note"));
         yield return (
-            RecordKind.Refusal, RecordBodies.CreateRefusalSubject(model.Entry.ModelId, Founder.Id),
+            RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(model.Entry.ModelId, Founder.Id),
             new V1.Refusal { Model = model.Entry.Model, Reason = "r" });
         yield return (
             RecordKind.OriginReport, modelSubject,
@@ -54,21 +54,21 @@ internal sealed class FuzzRecords(FuzzModel model)
     public static bool Read(byte[] bytes)
     {
         if (RecordEnvelopeCodec.Read(bytes, Network) is not { } record) return false;
-        if (!RecordBodies.IsWellFormed(record)) return false;
+        if (!RecordBodyCodec.IsWellFormed(record)) return false;
         switch (record.Kind)
         {
-            case RecordKind.Charter: return RecordBodies.MapCharter(record).Policy.Copies > 0;
-            case RecordKind.Entry: return RecordBodies.MapEntry(record).Slices >= 0;
-            case RecordKind.Node: return RecordBodies.ReadNode(record).Endpoints.Count >= 0;
-            case RecordKind.Holding: return RecordBodies.ReadHolding(record).Verified.Length >= 0;
+            case RecordKind.Charter: return RecordBodyCodec.MapCharter(record).Policy.Copies > 0;
+            case RecordKind.Entry: return RecordBodyCodec.MapEntry(record).Slices >= 0;
+            case RecordKind.Node: return RecordBodyCodec.ReadNode(record).Endpoints.Count >= 0;
+            case RecordKind.Holding: return RecordBodyCodec.ReadHolding(record).Verified.Length >= 0;
             case RecordKind.Claim:
-                return RecordBodies.ReadClaim(record) is not null
-                && RecordBodies.GetSlice(record) >= 0;
-            case RecordKind.ReleaseIntent: return RecordBodies.ReadReleaseIntent(record) is not null;
-            case RecordKind.Observation: return RecordBodies.ReadObservation(record) is not null;
+                return RecordBodyCodec.ReadClaim(record) is not null
+                && RecordBodyCodec.GetSlice(record) >= 0;
+            case RecordKind.ReleaseIntent: return RecordBodyCodec.ReadReleaseIntent(record) is not null;
+            case RecordKind.Observation: return RecordBodyCodec.ReadObservation(record) is not null;
             case RecordKind.Renewal: return LeaseRenewalCodec.GetListedIds(record).Length >= 0;
-            case RecordKind.Proposal: return RecordBodies.MapProposal(record) is not null;
-            case RecordKind.Refusal: return RecordBodies.ReadRefusal(record) is not null;
+            case RecordKind.Proposal: return RecordBodyCodec.MapProposal(record) is not null;
+            case RecordKind.Refusal: return RecordBodyCodec.ReadRefusal(record) is not null;
             case RecordKind.OriginReport: return DownloadOriginReportCodec.Read(record) is not null;
             default: return true;
         }

@@ -64,7 +64,7 @@ internal static class FuzzTargets
 
     private static FuzzTarget CreateRangesTarget()
     {
-        RecordIndex mine = new(), theirs = new();
+        RecordReconciliationIndex mine = new(), theirs = new();
         for (var i = 0; i < 300; i++)
         {
             var item = new RecordIndexItem((uint)(20_000 + i / 100), Hash256.Compute([(byte)i, (byte)(i >> 8)]));

@@ -50,7 +50,7 @@ internal sealed class SybilNode : IHostile
     {
         PublishNode();
         foreach (var old in _published.Values.Where(r => r.Kind == RecordKind.Holding).ToList())
-            Publish(old.Kind, old.Subject.ToArray(), RecordBodies.ReadHolding(old), _world.Timings.LeaseTtlMs);
+            Publish(old.Kind, old.Subject.ToArray(), RecordBodyCodec.ReadHolding(old), _world.Timings.LeaseTtlMs);
     }
 
     /// <summary>Publishes a node record with ample free space.</summary>
@@ -87,7 +87,7 @@ internal sealed class SybilNode : IHostile
     /// <summary>Publishes a claim with a score that outranks all others.</summary>
     public void PublishClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
         Publish(
-        RecordKind.Claim, RecordBodies.CreateSliceSubject(entry.ModelId, slice), new Claim
+        RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(entry.ModelId, slice), new Claim
         {
             Score = (ulong)Number,
             ProgressPercent = (uint)percent,

@@ -26,7 +26,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQ
     public WideKey Key { get; } = new(world.Seed, number);
     public bool Up => _gossip is not null && !Dead;
     public bool Dead { get; private set; }
-    public RecordSet Records { get; } = new(world.Network, world.Founder, world.Known);
+    public GossipRecordSet Records { get; } = new(world.Network, world.Founder, world.Known);
     /// <summary>The nodes that monitor this one. It keeps a stream to each.</summary>
     public IReadOnlyList<NodeId> Monitors { get; set; } = [];
     /// <summary>Its monitors and the nodes that it monitors.</summary>

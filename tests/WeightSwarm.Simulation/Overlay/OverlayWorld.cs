@@ -91,8 +91,9 @@ internal sealed class OverlayWorld
     public Record CreateCharter()
     {
         var charter = new Charter("simulation", [], Policy.Default);
-        return RecordEnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.MapCharter(charter), 1,
-            Now.UnixMs, RecordSet.CatalogueTtlMs);
+        return RecordEnvelopeCodec.Write(
+            Founder, Network, RecordKind.Charter, [], RecordBodyCodec.MapCharter(charter), 1,
+            Now.UnixMs, GossipRecordSet.CatalogueTtlMs);
     }
 
     /// <summary>

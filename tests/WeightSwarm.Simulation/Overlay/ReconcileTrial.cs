@@ -18,7 +18,7 @@ internal static class ReconcileTrial
         // Leases are all renewed within a day; a catalogue is spread over a thousand days.
         foreach (var (name, days) in new[] { ("leases", 2), ("catalogue", 1_000) })
         {
-            var (ours, theirs) = (new RecordIndex(), new RecordIndex());
+            var (ours, theirs) = (new RecordReconciliationIndex(), new RecordReconciliationIndex());
             for (var i = 0; i < records; i++)
             {
                 var item = CreateItem(random, Today - (uint)random.NextBelow(days));
@@ -36,7 +36,7 @@ internal static class ReconcileTrial
             }
             for (var i = 0; i < 100; i++) theirs.Add(CreateItem(random, Today - (uint)random.NextBelow(days)));
             // Simulates a few lost renewals scattered among many.
-            var scattered = new RecordIndex();
+            var scattered = new RecordReconciliationIndex();
             for (long at = 0; at < theirs.Count; at++) scattered.Add(theirs.GetAt(at));
             for (var i = 0; i < 100; i++) scattered.Remove(theirs.GetAt(random.NextBelow(theirs.Count)));
             AddFigures(figures, $"{name}: 100 missed anywhere", Compare(theirs, scattered), 100);
@@ -58,14 +58,14 @@ internal static class ReconcileTrial
         return new RecordIndexItem(day, new Hash256(id));
     }
 
-    private static long CompareTwice(RecordIndex ours, RecordIndex theirs)
+    private static long CompareTwice(RecordReconciliationIndex ours, RecordReconciliationIndex theirs)
     {
         var (initiator, responder) = (new RecordSetReconciler(ours), new RecordSetReconciler(theirs));
         Exchange(initiator, responder, 1);
         return Exchange(initiator, responder, 2).Bytes;
     }
 
-    private static (long Bytes, int Messages) Compare(RecordIndex ours, RecordIndex theirs)
+    private static (long Bytes, int Messages) Compare(RecordReconciliationIndex ours, RecordReconciliationIndex theirs)
     {
         var (initiator, responder) = (new RecordSetReconciler(ours), new RecordSetReconciler(theirs));
         var (bytes, messages) = (0L, 0);

@@ -66,15 +66,15 @@ internal static class StateTrial
         [
             RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Charter, [],
-                RecordBodies.MapCharter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
-                RecordSet.CatalogueTtlMs),
+                RecordBodyCodec.MapCharter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
+                GossipRecordSet.CatalogueTtlMs),
         ];
         for (var model = 0; model < models; model++)
         {
             var entry = CreateEntry(model);
             records.Add(RecordEnvelopeCodec.Write(
-                founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 1, unixMs,
-                RecordSet.CatalogueTtlMs));
+                founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 1, unixMs,
+                GossipRecordSet.CatalogueTtlMs));
         }
         for (var member = 1; member <= nodes; member++)
             records.AddRange(

@@ -44,8 +44,8 @@ internal sealed class ProofTally
         var lost = random.NextBelow(100) < LostPercent;
         var outcome = lost ? StorageChallengeOutcome.Offline : fault is null
             ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Failed;
-        var copy = new CopyKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
-        tracker.RecordOutcome(copy, outcome, 1, new AuditOutcomeContext(trial, true, 0, false), Timings.Real);
+        var copy = new ReplicaKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
+        tracker.RecordOutcome(copy, outcome, 1, new ConditionsAtAuditEnd(trial, true, 0, false), Timings.Real);
         var falseFailure = fault is not null || !tracker.Failed.IsEmpty;
         var accepted = PossessionProof.FindFault(model.Leaves, drawn, Mutate(proof, model, drawn, random)) is null;
         Trials++;

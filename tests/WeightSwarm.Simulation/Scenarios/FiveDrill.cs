@@ -30,7 +30,7 @@ internal sealed class FiveDrill : Scenario
             () => witness.GetWorstHealth() is { Counted: < 3 });
         figures["ms to repair"] = WaitForCopies(world, 3, 3 * Minute);
         world.RunUntil("health is safe again", 10 * Second, world.TickMs,
-            () => world.Live.All(n => n.GetWorstHealth() is { Risk: Risk.Safe }));
+            () => world.Live.All(n => n.GetWorstHealth() is { Risk: ModelLossRisk.Safe }));
         WaitForEqualViews(world, Minute);
         AssertNoFetchActivity(world, Minute);
         if (world.CountSurplusCopies() > 0) throw new ScenarioFailedException($"surplus: {world.DescribeCopies()}");

@@ -86,7 +86,7 @@ internal sealed class Liars(string name, int days) : RealScenario
     private sealed class LieTracker
     {
         private readonly SimWorld _world;
-        private readonly SortedDictionary<CopyKey, (long StartedMs, long? FoundMs)> _lies = [];
+        private readonly SortedDictionary<ReplicaKey, (long StartedMs, long? FoundMs)> _lies = [];
 
         public LieTracker(SimWorld world)
         {
@@ -99,7 +99,7 @@ internal sealed class Liars(string name, int days) : RealScenario
         public void Add(SimNode node, Hash256 model, int slice)
         {
             node.Faults.AddUndetected(model, slice);
-            _lies[new CopyKey(node.Id, model, slice)] = (_world.NowMs, null);
+            _lies[new ReplicaKey(node.Id, model, slice)] = (_world.NowMs, null);
         }
 
         public void Report(SortedDictionary<string, long> figures)
@@ -112,7 +112,7 @@ internal sealed class Liars(string name, int days) : RealScenario
             figures["not found"] = _lies.Values.Count(l => l.FoundMs is null);
         }
 
-        private void OnChallengeEnded(SimNode challenger, CopyKey copy, StorageChallengeOutcome outcome)
+        private void OnChallengeEnded(SimNode challenger, ReplicaKey copy, StorageChallengeOutcome outcome)
         {
             if (outcome != StorageChallengeOutcome.Failed || !_lies.TryGetValue(copy, out var lie)
                 || lie.FoundMs is not null)

@@ -60,8 +60,9 @@ internal sealed class Mounts : RealScenario
         {
             var advertised =
                 other.Core.Records.FirstOrDefault(r => r.Author == node.Id && r.Kind == RecordKind.Holding &&
-                RecordBodies.GetModel(r) == model.Key) is { } record
-                ? Core.Content.Models.SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Count
+                RecordBodyCodec.GetModel(r) == model.Key) is { } record
+                ? Core.Content.Models.SliceSet.FromBitmap(RecordBodyCodec.ReadHolding(record).Verified.Span, 1 << 16)
+                    .Count
                 : 0;
             if (advertised < model.Count() && !node.Disk.Mounted)
                 throw new ScenarioFailedException(

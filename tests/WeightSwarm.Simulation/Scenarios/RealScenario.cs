@@ -63,8 +63,9 @@ internal abstract class RealScenario : Scenario
     {
         foreach (var record in world.Live.First().Core.Records.Where(r => r.Kind == RecordKind.Holding))
         {
-            var model = RecordBodies.GetModel(record);
-            foreach (var slice in SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Slices)
+            var model = RecordBodyCodec.GetModel(record);
+            foreach (var slice in SliceSet.FromBitmap(RecordBodyCodec.ReadHolding(record).Verified.Span, 1 << 16)
+                .Slices)
                 if (!world.GetNode(record.Author).Disk.Has(model, slice))
                     throw new ScenarioFailedException(
                         $"I3: {TraceFormatter.Format(world, record)}, but slice {slice} is not on disk");

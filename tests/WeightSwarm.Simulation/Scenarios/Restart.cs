@@ -63,14 +63,14 @@ internal sealed class Restart : Scenario
     {
         foreach (var record in node.Core.Records.Where(r => r.Author == node.Id))
         {
-            if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
+            if (record.Kind == RecordKind.Claim && !RecordBodyCodec.ReadClaim(record).Cancelled)
             {
-                var (model, slice) = (RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
+                var (model, slice) = (RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
                 if (!node.Disk.Has(model, slice))
                     throw new ScenarioFailedException($"n{node.Number} claims slice {slice} but does not fetch it");
             }
             if (record.Kind != RecordKind.Holding) continue;
-            var advertised = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
+            var advertised = SliceSet.FromBitmap(RecordBodyCodec.ReadHolding(record).Verified.Span, 1 << 16);
             if (advertised.Count != node.Disk.Intact.Count)
                 throw new ScenarioFailedException(
                     $"n{node.Number} advertises {advertised.Count} slices but has {node.Disk.Intact.Count}");

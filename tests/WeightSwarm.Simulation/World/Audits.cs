@@ -25,7 +25,7 @@ internal sealed class Audits(SimWorld world)
     public long LeavesProven { get; private set; }
 
     /// <summary>Called when a challenge ends.</summary>
-    public Action<SimNode, CopyKey, StorageChallengeOutcome>? Ended { get; set; }
+    public Action<SimNode, ReplicaKey, StorageChallengeOutcome>? Ended { get; set; }
 
     public void Challenge(SimNode challenger, CoreOutput.RequestAudit request)
     {
@@ -51,7 +51,7 @@ internal sealed class Audits(SimWorld world)
                 ? "wrong data" : ""), EventKind.Audit);
     }
 
-    private StorageChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, CopyKey copy)
+    private StorageChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
     {
         if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
             !holder.Disk.IsAvailable((copy.Model, copy.Slice)))
@@ -96,7 +96,7 @@ internal sealed class Audits(SimWorld world)
         });
     }
 
-    private TimedHashOutcome GetTimedOutcome(SimNode challenger, SimNode holder, CopyKey copy)
+    private TimedHashOutcome GetTimedOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
     {
         if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedHashOutcome.Unknown;
         if (!challenger.Disk.Has(copy.Model, copy.Slice) || challenger.Faults.IsUndetected(copy.Model, copy.Slice))

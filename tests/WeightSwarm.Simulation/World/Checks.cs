@@ -50,7 +50,7 @@ internal static class Checks
         : null;
 
     public static string DescribePlan(this SimNode node) => string.Join("; ", node.Core.Plan.Steps
-        .Where(s => s.Action != PlanAction.Keep).GroupBy(s => (s.Action, s.Reason))
+        .Where(s => s.Action != ReplicationPlanAction.Keep).GroupBy(s => (s.Action, s.Reason))
         .Select(g => $"{g.Key.Action} x {g.Count()}: {g.Key.Reason}"));
 
     public static bool ConsidersAbsent(this SimNode node, NodeId other) =>

@@ -110,8 +110,8 @@ internal sealed class Oracle
     /// <summary>I3: every advertised slice is intact on disk, unless the damage is still undetected.</summary>
     private static void CheckHolding(SimNode node, Record record)
     {
-        var model = RecordBodies.GetModel(record);
-        var advertised = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
+        var model = RecordBodyCodec.GetModel(record);
+        var advertised = SliceSet.FromBitmap(RecordBodyCodec.ReadHolding(record).Verified.Span, 1 << 16);
         foreach (var slice in advertised.Slices)
             if (node.Disk.Suspect.Contains((model, slice)))
                 throw new ScenarioFailedException(

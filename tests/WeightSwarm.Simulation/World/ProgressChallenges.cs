@@ -26,7 +26,7 @@ internal sealed class ProgressChallenges(SimWorld world)
     public SortedDictionary<StorageChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Number of challenges per claim.</summary>
-    public SortedDictionary<CopyKey, long> CountByClaim { get; } = [];
+    public SortedDictionary<ReplicaKey, long> CountByClaim { get; } = [];
 
     /// <summary>Total size of challenges and responses.</summary>
     public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +

@@ -52,7 +52,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
     public void AddKnown(NodeId node, long unixMs) => _firstSeenMs.TryAdd(node, unixMs);
 
     /// <summary>Audit results.</summary>
-    public SortedDictionary<CopyKey, ReplicaAuditHistory> Audits { get; } = [];
+    public SortedDictionary<ReplicaKey, ReplicaAuditHistory> Audits { get; } = [];
 
     public void Save(CoreOutput.SaveAudits kept)
     {

@@ -160,7 +160,8 @@ internal sealed class SimWorld : IDisposable
 
     /// <summary>Publishes the founder's charter at a node.</summary>
     public void PublishCharter(int at, params Curator[] curators) => Publish(
-        at, Founder, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("simulation", [.. curators], Policy)));
+        at, Founder, RecordKind.Charter, [],
+        RecordBodyCodec.MapCharter(new Charter("simulation", [.. curators], Policy)));
 
     /// <summary>Catalogues a model with the founder's key, at a node that holds it in place.</summary>
     public Entry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>
@@ -191,7 +192,7 @@ internal sealed class SimWorld : IDisposable
     public void PublishEntry(int at, SimKey key, Entry entry)
     {
         _entries[entry.ModelId] = entry;
-        Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry));
+        Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry));
     }
 
     /// <summary>Changes the replica target in the founder's entry.</summary>
@@ -205,7 +206,7 @@ internal sealed class SimWorld : IDisposable
         var now = Nodes[at].Now;
         _lastSeq = Math.Max(_lastSeq + 1, (ulong)now.UnixMs);
         var record = RecordEnvelopeCodec.Write(
-            key, Network, kind, subject, body, _lastSeq, now.UnixMs, RecordSet.CatalogueTtlMs);
+            key, Network, kind, subject, body, _lastSeq, now.UnixMs, GossipRecordSet.CatalogueTtlMs);
         Nodes[at].Handle(new CoreInput.Publish(record), EventKind.Publish);
     }
 

@@ -22,16 +22,16 @@ internal static class TraceFormatter
         switch (record.Kind)
         {
             case RecordKind.Holding:
-                return $" verified {Convert.ToHexStringLower(RecordBodies.ReadHolding(record).Verified.Span)}";
+                return $" verified {Convert.ToHexStringLower(RecordBodyCodec.ReadHolding(record).Verified.Span)}";
             case RecordKind.Claim:
-                var claim = RecordBodies.ReadClaim(record);
+                var claim = RecordBodyCodec.ReadClaim(record);
                 var end = claim.Cancelled ? " cancelled" : "";
-                return $" slice {RecordBodies.GetSlice(record)} {claim.ProgressPercent} %{end}";
+                return $" slice {RecordBodyCodec.GetSlice(record)} {claim.ProgressPercent} %{end}";
             case RecordKind.Observation:
-                var observation = RecordBodies.ReadObservation(record);
+                var observation = RecordBodyCodec.ReadObservation(record);
                 return $" {FormatNode(world, new NodeId(new Hash256(record.Subject)))} " +
                     $"{(observation.Down ? "down" : "up")}";
-            case RecordKind.Node: return $" free {RecordBodies.ReadNode(record).FreeBytes >> 20} MiB";
+            case RecordKind.Node: return $" free {RecordBodyCodec.ReadNode(record).FreeBytes >> 20} MiB";
             case RecordKind.Renewal: return $" of {LeaseRenewalCodec.GetListedIds(record).Length}";
             default: return "";
         }

@@ -30,7 +30,7 @@ internal static class HubTargets
     ];
 
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HuggingFaceModelReference _reference = new(Hub.Public, "org/m", "");
+    private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServer.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
     private static readonly HuggingFaceAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
 
@@ -90,7 +90,7 @@ internal static class HubTargets
 
     private static bool ReadModelUrl(string text) => Accepts(() =>
     {
-        _ = HuggingFaceReferenceText.IsModelReference(text);
+        _ = HuggingFaceReferenceDetector.IsModelReference(text);
         var choice = HuggingFaceModelReference.Parse(text, "", "", _options, ownPort: 1);
         _ = choice.Hub.GetInfoUrl(choice.Model, choice.Revision).IdnHost;
         _ = choice.FilterToken("token");

@@ -31,13 +31,13 @@ public sealed class AuditVectorTests
             Policy = Policy.Default with { Domains = FailureDomainRule.Node },
             EpochSalt = default,
             Nodes = members.ToImmutableSortedDictionary(
-                m => m, m => new NodeView { Id = m, DonatedBytes = 0, FreeBytes = 0 }),
+                m => m, m => new NetworkMemberSnapshot { Id = m, DonatedBytes = 0, FreeBytes = 0 }),
             Models = [],
         };
         var schedule = new AuditSchedule(view, now);
         foreach (var vector in _file.All("duties"))
         {
-            var copy = new CopyKey(new NodeId(vector.Hash("holder")), _file.Hash("model"), vector.Int("slice"));
+            var copy = new ReplicaKey(new NodeId(vector.Hash("holder")), _file.Hash("model"), vector.Int("slice"));
             var epoch = vector.Int("epoch");
             Assert.Equal(
                 vector.GetProperty("auditors").EnumerateArray().Select(a => new NodeId(new Hash256(Vectors.Bytes(a)))),

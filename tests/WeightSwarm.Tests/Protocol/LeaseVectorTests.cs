@@ -9,7 +9,8 @@ public sealed class LeaseVectorTests
 {
     private const long StartMs = 5_000_000;
 
-    private readonly RecordSet _set = new(new NetworkId(Vectors.Load("keys").Hash("network")), new EcdsaVerifier());
+    private readonly GossipRecordSet _set =
+        new(new NetworkId(Vectors.Load("keys").Hash("network")), new EcdsaVerifier());
     private readonly JsonElement[] _steps = [.. Vectors.Load("leases").All("steps")];
 
     private Instant GetTime(JsonElement step)

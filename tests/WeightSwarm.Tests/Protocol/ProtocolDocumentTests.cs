@@ -50,15 +50,15 @@ public sealed class ProtocolDocumentTests
     [Fact]
     public void Document_HasTheLimitsOfTheCode() => AssertHas(
     [
-        $"| {FormatKib(AdmissionLimits.BulkFrameBytes)}; {FormatKib(AdmissionLimits.FrameBytes)}; "
-            + $"{FormatKib(AdmissionLimits.BulkFrameBytes)} |",
+        $"| {FormatKib(GossipRateLimits.BulkFrameBytes)}; {FormatKib(GossipRateLimits.FrameBytes)}; "
+            + $"{FormatKib(GossipRateLimits.BulkFrameBytes)} |",
         $"| {FormatKib(RecordEnvelopeCodec.MaxBytes)}; {RecordEnvelopeCodec.MaxSubjectBytes}; " +
         $"{RecordEnvelopeCodec.MaxAuthorBytes}; " +
         "128 |",
         $"| {FormatNumber(ReconcileLimits.MaxMessageBytes)}; {FormatNumber(ReconcileLimits.MaxRanges)}; " +
         $"{FormatNumber(ReconcileLimits.MaxListedIds)} |",
         $"| {ReconcileLimits.MaxRounds}; {FormatNumber(ReconcileLimits.MaxPushPerStep)} |",
-        $"| {RecordBodies.MaxCurators}; {CatalogueProposal.MaxPerProposer}; 4 |",
+        $"| {RecordBodyCodec.MaxCurators}; {CatalogueProposal.MaxPerProposer}; 4 |",
         $"| {FormatNumber(LeaseRenewalCodec.MaxListed)}; {LeaseRenewalCodec.MaxPages} |",
         $"at most {ModelDeclineRule.MaxRules} rules, {FormatNumber(ModelDeclineRule.MaxBytes)}",
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +

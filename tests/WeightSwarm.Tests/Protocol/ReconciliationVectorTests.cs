@@ -60,7 +60,7 @@ public sealed class ReconciliationVectorTests
         }
     }
 
-    private static RecordIndex BuildIndex(JsonElement vector, string lacking)
+    private static RecordReconciliationIndex BuildIndex(JsonElement vector, string lacking)
     {
         var absent = vector.All(lacking).Select(number => (int)Vectors.Number(number)).ToHashSet();
         return Items.CreateIndex(Enumerable.Range(0, vector.Int("items")).Where(n => !absent.Contains(n)).Select(Item));

@@ -83,9 +83,9 @@ public sealed class RecordVectorTests
         Assert.Single(set.Equivocators);
     }
 
-    private static (RecordSet Set, Instant Now) Fill()
+    private static (GossipRecordSet Set, Instant Now) Fill()
     {
-        var set = new RecordSet(_network, new EcdsaVerifier());
+        var set = new GossipRecordSet(_network, new EcdsaVerifier());
         foreach (var file in _files)
             foreach (var vector in Vectors.Load(file).All("accepted"))
             {

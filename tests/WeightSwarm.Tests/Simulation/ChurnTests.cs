@@ -122,7 +122,8 @@ public sealed class ChurnTests
         Self = new NodeId(Hash256.Compute("nobody"u8)),
         Policy = world.Setting.Policy,
         EpochSalt = ChurnCatalogue.Salt,
-        Nodes = world.Nodes.Where(n => !n.IsForgotten).ToImmutableSortedDictionary(n => n.Id, n => new NodeView
+        Nodes = world.Nodes.Where(n => !n.IsForgotten)
+            .ToImmutableSortedDictionary(n => n.Id, n => new NetworkMemberSnapshot
         {
             Id = n.Id,
             DonatedBytes = n.DonatedBytes,
@@ -132,17 +133,18 @@ public sealed class ChurnTests
         Models = [.. world.Catalogue.Entries.OrderBy(e => e.ModelId).Select(e => BuildModelView(world, e))],
     };
 
-    private static ModelView BuildModelView(ChurnWorld world, Entry entry)
+    private static ModelReplicationSnapshot BuildModelView(ChurnWorld world, Entry entry)
     {
         var first = world.Catalogue.GetModelNumber(entry.ModelId) * world.Setting.SlicesPerModel;
         var slices = Enumerable.Range(0, entry.Slices).ToList();
         var holders = slices.SelectMany(s => world.Slices[first + s].Holders.Select(h => (Holder: h, Slice: s)))
             .GroupBy(h => world.Nodes[h.Holder].Id).OrderBy(g => g.Key)
-            .Select(g => new Holder(g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
+            .Select(g => new ModelSlicesOnNode(
+                g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
         var claims = slices.SelectMany(s => world.Slices[first + s].Claims
-            .Select(c => new SliceFetchClaim(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
+            .Select(c => new SliceFetchAnnouncement(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
                 c.Source >= 0 ? world.NowMs : c.ProgressAtMs))
             .OrderBy(c => c.Node));
-        return new ModelView(entry, [.. holders], [.. claims]);
+        return new ModelReplicationSnapshot(entry, [.. holders], [.. claims]);
     }
 }

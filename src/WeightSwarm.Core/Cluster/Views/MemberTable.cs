@@ -17,9 +17,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
     private readonly List<MemberArrival> _arrivals = [];
     // The same nodes indexed for lookup, each with the view that it has while online.
-    private readonly FlatMap<NodeId, (V1.Node Body, NodeView View)> _known = new(salt);
+    private readonly FlatMap<NodeId, (V1.Node Body, NetworkMemberSnapshot View)> _known = new(salt);
     private SortedSet<NodeId> _reachable = [];
-    private ImmutableSortedDictionary<NodeId, NodeView> _views = ImmutableSortedDictionary<NodeId, NodeView>.Empty;
+    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> _views =
+        ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty;
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
@@ -51,7 +52,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     {
         Admission.ApplyPolicy(policy);
         Admission.AdmitExisting(_nodes);
-        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
+        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty, FindReachable());
         _changed.UnionWith(_nodes.Keys);
         RecordDeparture();
     }
@@ -59,7 +60,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Adds or updates a member; returns whether its node record differs from the previous one.</summary>
     internal bool Apply(Record record, Instant now)
     {
-        var (author, node) = (record.Author, RecordBodies.ReadNode(record));
+        var (author, node) = (record.Author, RecordBodyCodec.ReadNode(record));
         Admission.OnNodeRecord(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
         var known = _known.Find(author).Body;
         if (known?.Equals(node) == true) return false;
@@ -104,8 +105,8 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// Returns the current views of all admitted members. Only <paramref name="suspects"/> may be offline.
     /// <paramref name="absentSinceMs"/> gives the monotonic time at which a node went offline, or null.
     /// </summary>
-    internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)
+    internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchAnnouncementTracker claims)
     {
         _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);
@@ -142,10 +143,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
 
-    private static NodeView CreateOnlineView(Record record) =>
-        CreateOnlineView(record.Author, RecordBodies.ReadNode(record));
+    private static NetworkMemberSnapshot CreateOnlineView(Record record) =>
+        CreateOnlineView(record.Author, RecordBodyCodec.ReadNode(record));
 
-    private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
+    private static NetworkMemberSnapshot CreateOnlineView(NodeId id, V1.Node node) => new()
     {
         Id = id,
         DonatedBytes = (long)node.DonatedBytes,

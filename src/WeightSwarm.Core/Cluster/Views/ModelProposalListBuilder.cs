@@ -12,12 +12,12 @@ internal static class ModelProposalListBuilder
     {
         var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
         var refusals = all.Where(r => r.Kind == RecordKind.Refusal).ToLookup(
-            r => (RecordBodies.GetModel(r), RecordBodies.GetProposer(r)));
+            r => (RecordBodyCodec.GetModel(r), RecordBodyCodec.GetProposer(r)));
         var catalogued = new SortedSet<Hash256>(view?.Models.Select(m => m.Entry.ModelId) ?? []);
         return
         [
-            .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodies.IsMisnamed(r))
-                .Select(RecordBodies.MapProposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
+            .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodyCodec.IsMisnamed(r))
+                .Select(RecordBodyCodec.MapProposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
                 .Select(p => p with { RejectionReason = FindRefusalReason(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];
@@ -26,5 +26,5 @@ internal static class ModelProposalListBuilder
     /// <summary>Returns why a proposal was last rejected. Rejections older than the proposal are ignored.</summary>
     private static string? FindRefusalReason(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
-        .Select(r => RecordBodies.ReadRefusal(r).Reason).FirstOrDefault();
+        .Select(r => RecordBodyCodec.ReadRefusal(r).Reason).FirstOrDefault();
 }

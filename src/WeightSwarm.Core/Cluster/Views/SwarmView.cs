@@ -24,9 +24,9 @@ public sealed record SwarmView
     /// <summary>The current period for placing model slices. Fetches announced in earlier ones rank first.</summary>
     public ulong Epoch { get; init; }
     /// <summary>Every node with a live record, this one included.</summary>
-    public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
+    public required ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> Nodes { get; init; }
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
-    public required ImmutableArray<ModelView> Models { get; init; }
+    public required ImmutableArray<ModelReplicationSnapshot> Models { get; init; }
     /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
     public int BucketBits { get; init; } = CatalogueShard.MaxBits;
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
@@ -35,23 +35,24 @@ public sealed record SwarmView
     /// The models for which this node tracks who stores them. In a sharded network, other nodes track the remaining
     /// models, and this node's replica counts for those are meaningless.
     /// </summary>
-    public ImmutableArray<ModelView> Watched => WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
+    public ImmutableArray<ModelReplicationSnapshot> Watched =>
+        WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
     /// <summary>Replicas not counted because they failed this node's audits, with the Unix time in ms.</summary>
-    public ImmutableSortedDictionary<CopyKey, long> FailedAudits { get; init; } =
-        ImmutableSortedDictionary<CopyKey, long>.Empty;
+    public ImmutableSortedDictionary<ReplicaKey, long> FailedAudits { get; init; } =
+        ImmutableSortedDictionary<ReplicaKey, long>.Empty;
 
     /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
-    public ModelView? Find(Hash256 model) =>
+    public ModelReplicationSnapshot? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ById(model)) is >= 0 and var index ? Models[index] : null;
 
-    private readonly struct ById(Hash256 model) : IComparable<ModelView>
+    private readonly struct ById(Hash256 model) : IComparable<ModelReplicationSnapshot>
     {
-        public int CompareTo(ModelView? other) => model.CompareTo(other!.Entry.ModelId);
+        public int CompareTo(ModelReplicationSnapshot? other) => model.CompareTo(other!.Entry.ModelId);
     }
 }
 
 /// <summary>A snapshot of one network member, as known to the node that took the snapshot.</summary>
-public sealed record NodeView
+public sealed record NetworkMemberSnapshot
 {
     /// <summary>The node's id.</summary>
     public required NodeId Id { get; init; }
@@ -102,7 +103,8 @@ public sealed record NodeView
 /// A catalogued model, the live nodes that store it (ordered by node id) and the announced fetches of its slices
 /// (ordered by slice, then node id). Both lists include this node.
 /// </summary>
-public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
+public sealed record ModelReplicationSnapshot(
+    Entry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<SliceFetchAnnouncement> Claims)
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
@@ -137,7 +139,7 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
 /// <param name="Verified">Slices whose pieces it has all verified.</param>
 /// <param name="Releasing">Slices that its owner is reclaiming. They count until others have replaced them.</param>
 /// <param name="InPlace">Whether the data is the owner's own files, outside any donation.</param>
-public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
+public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
@@ -155,7 +157,7 @@ public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, 
 /// <param name="ProgressPercent">0 to 100.</param>
 /// <param name="ProgressAtMs">When the accepted progress last reached a new maximum, or else when the attempt was first
 /// seen, on the viewer's monotonic clock.</param>
-public sealed record SliceFetchClaim(
+public sealed record SliceFetchAnnouncement(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
     /// <summary>When the viewing node first saw this fetch attempt, on its own monotonic clock.</summary>
@@ -171,6 +173,6 @@ public sealed record SliceFetchClaim(
     /// Whether this fetch announcement takes precedence over another. The order, by (epoch, score, node), is total and
     /// the same on every node.
     /// </summary>
-    public bool IsBetterThan(SliceFetchClaim other) =>
+    public bool IsBetterThan(SliceFetchAnnouncement other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;
 }

@@ -15,8 +15,9 @@ namespace WeightSwarm.Core.Cluster.Views;
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
     private readonly SortedDictionary<Hash256, ModelRecords> _models = [];
-    private readonly FetchClaimTracker _claims = new(self);
-    private ImmutableSortedDictionary<CopyKey, long> _failedAudits = ImmutableSortedDictionary<CopyKey, long>.Empty;
+    private readonly FetchAnnouncementTracker _claims = new(self);
+    private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
+        ImmutableSortedDictionary<ReplicaKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
     private CatalogueStorageBudgetChecker? _curation;
@@ -42,21 +43,21 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         switch (record.Kind)
         {
             case RecordKind.Charter:
-                _charter = RecordBodies.MapCharter(record);
+                _charter = RecordBodyCodec.MapCharter(record);
                 _founder = record.Author;
                 InvalidateEntries();
                 Members.ApplyPolicy(_charter.Policy);
                 _version++;
                 break;
             case RecordKind.Node when record.IsRetraction:
-            case RecordKind.Entry when RecordBodies.IsMisnamed(record):
+            case RecordKind.Entry when RecordBodyCodec.IsMisnamed(record):
                 OnExpired(record, now);
                 break;
             case RecordKind.Node:
                 if (Members.Apply(record, now)) _version++;
                 break;
             case RecordKind.Entry:
-                GetForUpdate(record).Entries[record.Author] = RecordBodies.ReadCuratedEntry(record);
+                GetForUpdate(record).Entries[record.Author] = RecordBodyCodec.ReadCuratedEntry(record);
                 InvalidateBudgets();
                 break;
             case RecordKind.Holding:
@@ -90,10 +91,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 GetForUpdate(record).Holdings.Remove(record.Author);
                 break;
             case RecordKind.Claim:
-                FetchClaimTracker.End(GetForUpdate(record), record, now);
+                FetchAnnouncementTracker.End(GetForUpdate(record), record, now);
                 break;
             case RecordKind.ReleaseIntent:
-                GetForUpdate(record).Intents.Remove((RecordBodies.GetSlice(record), record.Author));
+                GetForUpdate(record).Intents.Remove((RecordBodyCodec.GetSlice(record), record.Author));
                 break;
             case RecordKind.OriginReport:
                 ApplyOriginReport(record, finding: null);
@@ -117,14 +118,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Policy = _charter.Policy,
             EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
             Nodes = nodes,
-            Models = [.. _models.Values.Select(GetView).OfType<ModelView>()],
+            Models = [.. _models.Values.Select(GetView).OfType<ModelReplicationSnapshot>()],
             FailedAudits = _failedAudits,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
         };
     }
 
-    public void SetFailedAudits(ImmutableSortedDictionary<CopyKey, long> copies)
+    public void SetFailedAudits(ImmutableSortedDictionary<ReplicaKey, long> copies)
     {
         _failedAudits = copies;
         _version++;
@@ -137,13 +138,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    internal FetchClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
+    internal AnnouncedFetchAttempt? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
     /// <summary>Marks a node's announced fetch of a model slice as suspect: only proven progress counts.</summary>
-    internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
+    internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now)
     {
-        if (FindModel(claim) is { } parts && FetchClaimTracker.RequireProof(parts, claim, ttlMs, now))
+        if (FindModel(claim) is { } parts && FetchAnnouncementTracker.RequireProof(parts, claim, ttlMs, now))
             Invalidate(parts);
     }
 
@@ -151,16 +152,16 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// Records that a node fetching a model slice sent a valid Merkle proof for one block, which confirms the progress
     /// the node had reported by that time.
     /// </summary>
-    internal void OnProven(CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
+    internal void OnProven(ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
         if (_claims.OnProven(FindModel(claim), claim, proven, reportedAtMs, now)) Invalidate(FindModel(claim)!);
     }
 
     /// <summary>Records that a node gave no conclusive answer when asked to prove its fetch progress.</summary>
-    internal void OnUnproven(CopyKey claim) => _claims.OnUnproven(claim);
+    internal void OnUnproven(ReplicaKey claim) => _claims.OnUnproven(claim);
 
     /// <summary>Records that a node fetching a model slice failed to prove the progress that it reported.</summary>
-    internal void OnDisproved(CopyKey claim)
+    internal void OnDisproved(ReplicaKey claim)
     {
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
@@ -205,8 +206,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     private void ApplyHolding(Record record, Instant now)
     {
-        var body = RecordBodies.ReadHolding(record);
-        var known = _models.GetValueOrDefault(RecordBodies.GetModel(record))?.Holdings.GetValueOrDefault(record.Author);
+        var body = RecordBodyCodec.ReadHolding(record);
+        var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.Holdings.GetValueOrDefault(
+            record.Author);
         if (body.Equals(known)) return;
         var parts = GetForUpdate(record);
         parts.Holdings[record.Author] = body;
@@ -223,13 +225,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>Returns the state of a record's model for modification, and invalidates its view.</summary>
     private ModelRecords GetForUpdate(Record record)
     {
-        var model = RecordBodies.GetModel(record);
+        var model = RecordBodyCodec.GetModel(record);
         if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new ModelRecords();
         Invalidate(parts);
         return parts;
     }
 
-    private ModelRecords? FindModel(CopyKey copy) => _models.GetValueOrDefault(copy.Model);
+    private ModelRecords? FindModel(ReplicaKey copy) => _models.GetValueOrDefault(copy.Model);
 
     private void Invalidate(ModelRecords parts)
     {
@@ -240,8 +242,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private void ApplyIntent(Record record)
     {
         var intents = GetForUpdate(record).Intents;
-        var body = RecordBodies.ReadReleaseIntent(record);
-        var key = (RecordBodies.GetSlice(record), record.Author);
+        var body = RecordBodyCodec.ReadReleaseIntent(record);
+        var key = (RecordBodyCodec.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
         else intents[key] = new ReplicaDeletionIntent(
             key.Item1, new ReplicaDeletionTicket((long)body.TicketMs, record.Author));
@@ -250,13 +252,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private void ApplyOriginReport(Record record, DownloadOriginCheckResult? finding)
     {
         if (!DownloadOriginReportCodec.IsAboutModel(record)) return;
-        var known = _models.GetValueOrDefault(RecordBodies.GetModel(record))?.OriginReports;
+        var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.OriginReports;
         if (finding == known?.GetValueOrDefault(record.Author)) return;
         if (finding is null) GetForUpdate(record).OriginReports.Remove(record.Author);
         else GetForUpdate(record).OriginReports[record.Author] = finding;
     }
 
-    private ModelView? GetView(ModelRecords parts)
+    private ModelReplicationSnapshot? GetView(ModelRecords parts)
     {
         if (parts.View is not null) return UpdateWatched(parts.View, parts);
         if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
@@ -264,7 +266,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var holders = parts.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = parts.Claims.Values.Where(c => c.Slice < entry.Slices);
-        parts.View = new ModelView(entry, holders, [.. claims])
+        parts.View = new ModelReplicationSnapshot(entry, holders, [.. claims])
         {
             Intents = [.. parts.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
@@ -275,7 +277,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return UpdateWatched(parts.View, parts);
     }
 
-    private DownloadOriginVerdict CreateOriginView(Hash256 model, ModelRecords parts, ImmutableArray<Holder> holders)
+    private DownloadOriginVerdict CreateOriginView(
+        Hash256 model, ModelRecords parts, ImmutableArray<ModelSlicesOnNode> holders)
     {
         if (parts.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
@@ -283,7 +286,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return DownloadOriginVerdict.FromReports(model, reports, Timings);
     }
 
-    private ModelView UpdateWatched(ModelView view, ModelRecords parts)
+    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, ModelRecords parts)
     {
         if (_watched is null && view.IsWatched) return view;
         var watched = _watched?.Contains(parts.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))
@@ -291,7 +294,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return watched == view.IsWatched ? view : parts.View = view with { IsWatched = watched };
     }
 
-    private static Holder CreateHolder(NodeId node, V1.Holding holding, Entry entry) => new(
+    private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, Entry entry) => new(
         node, SliceSet.FromBitmap(holding.Verified.Span, entry.Slices),
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Core.Common.Policies;
 
 /// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
-public enum Urgency
+public enum RepairUrgency
 {
     /// <summary>At most one copy of the model slice is on a recently seen node.</summary>
     U0 = 0,
@@ -133,7 +133,7 @@ public sealed record Timings
     /// stagger them. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
-    /// <summary>Interval between periodic ticks of the node's state machine.</summary>
+    /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
     public required long TickMs { get; init; }
     /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
     public required long DialRetryMs { get; init; }
@@ -154,12 +154,14 @@ public sealed record Timings
     /// <inheritdoc cref="U0"/>
     public required ReplicaFetchDelays U3 { get; init; }
 
-    /// <summary>Returns the delays before fetching a replica. <see cref="Urgency.None"/> uses those of U3.</summary>
-    public ReplicaFetchDelays GetAcquireDelays(Urgency urgency) => urgency switch
+    /// <summary>
+    /// Returns the delays before fetching a replica. <see cref="RepairUrgency.None"/> uses those of U3.
+    /// </summary>
+    public ReplicaFetchDelays GetAcquireDelays(RepairUrgency urgency) => urgency switch
     {
-        Urgency.U0 => U0,
-        Urgency.U1 => U1,
-        Urgency.U2 => U2,
+        RepairUrgency.U0 => U0,
+        RepairUrgency.U1 => U1,
+        RepairUrgency.U2 => U2,
         _ => U3,
     };
 

@@ -13,7 +13,7 @@ public sealed record Entry
     /// <summary>The model's Git commit id, or a revision name derived from its content.</summary>
     public required string Revision { get; init; }
     /// <summary>Whether the model has all the files of its commit or a selection, as stated when added.</summary>
-    public Extent Extent { get; init; }
+    public CommitCoverage Extent { get; init; }
     /// <summary>The v1 info-hash, 20 bytes.</summary>
     public required ImmutableArray<byte> InfoHashV1 { get; init; }
     /// <summary>SHA-256 of the manifest as served.</summary>

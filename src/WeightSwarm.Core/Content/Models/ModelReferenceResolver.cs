@@ -28,8 +28,8 @@ public static class ModelReferenceResolver
 
     /// <summary>Drops entries that have only some of a commit's files if another entry has all of them.</summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
-        entry.Extent != Extent.Commit
-        && found.Any(complete => complete.Extent == Extent.Commit && complete.Model == entry.Model
+        entry.Extent != CommitCoverage.Commit
+        && found.Any(complete => complete.Extent == CommitCoverage.Commit && complete.Model == entry.Model
             && entry.Revision.StartsWith(complete.Revision, StringComparison.Ordinal)));
 
     /// <summary>

@@ -20,7 +20,7 @@ internal sealed class AuthorRateLimiter
     /// Whether a record, not yet validated, is within its author's rate limit. Records over the limit are dropped and
     /// arrive later through reconciliation. <paramref name="known"/> is true if the author has a node record.
     /// </summary>
-    public bool Allows(Record record, bool known, AdmissionLimits limits, long nowMs)
+    public bool Allows(Record record, bool known, GossipRateLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return true;
         if (!known && !_unknownAuthors.Has(limits.UnknownAuthors, 1, nowMs)) return false;
@@ -28,7 +28,7 @@ internal sealed class AuthorRateLimiter
             bucket.Has(GetRate(record.Kind, limits), 1, nowMs);
     }
 
-    public void Charge(Record record, bool known, AdmissionLimits limits, long nowMs)
+    public void Charge(Record record, bool known, GossipRateLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return;
         if (!known) _unknownAuthors.TryTake(limits.UnknownAuthors, 1, nowMs);
@@ -37,14 +37,14 @@ internal sealed class AuthorRateLimiter
         _spent.GetOrAddRef(key).TryTake(GetRate(record.Kind, limits), 1, nowMs);
     }
 
-    private void Sweep(AdmissionLimits limits, long nowMs)
+    private void Sweep(GossipRateLimits limits, long nowMs)
     {
         _spent.RemoveWhere((key, bucket) => bucket.IsFull(GetRate(key.Kind, limits), nowMs));
         // All buckets are in use and there is no cheap way to rank them. Clearing them errs on the lenient side.
         if (_spent.Count >= MaxBuckets) _spent.RemoveWhere((_, _) => true);
     }
 
-    private static TokenBucketRate GetRate(RecordKind kind, AdmissionLimits limits) =>
+    private static TokenBucketRate GetRate(RecordKind kind, GossipRateLimits limits) =>
         kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
             or RecordKind.AuditReport ? limits.WideKind : limits.NarrowKind;
 

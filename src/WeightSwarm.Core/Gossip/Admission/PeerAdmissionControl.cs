@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// it falls, the peer loses its overlay links, is then ignored, and is finally banned.
 /// </summary>
 internal sealed class PeerAdmissionControl(
-    RecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutputCollector outbox,
+    GossipRecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutputCollector outbox,
     ReadOnlyMemory<byte> secret)
 {
     private const int MaxStreamsPerPeer = 4;
@@ -28,7 +28,7 @@ internal sealed class PeerAdmissionControl(
     private readonly AuthorRateLimiter _authors = new();
     private readonly ulong _evictionSecret =
         SplitMix64.Mix(BinaryPrimitives.ReadUInt64BigEndian(secret.Span) ^ 0x65766963745F7631);
-    private AdmissionLimits _limits = AdmissionLimits.Create(Timings.Real);
+    private GossipRateLimits _limits = GossipRateLimits.Create(Timings.Real);
     private Timings _limitsTimings = Timings.Real;
 
     /// <summary>Violation counts for all peers since startup.</summary>
@@ -134,11 +134,11 @@ internal sealed class PeerAdmissionControl(
         session.Budget.TryChargeBrokenPromise(GetLimits(), now.MonotonicMs) ? null
         : new ProtocolViolationReport(ProtocolViolation.BrokenPromise, "announces records that it does not have");
 
-    private AdmissionLimits GetLimits()
+    private GossipRateLimits GetLimits()
     {
         var timings = records.Timings;
         if (!ReferenceEquals(_limitsTimings, timings))
-            (_limitsTimings, _limits) = (timings, AdmissionLimits.Create(timings));
+            (_limitsTimings, _limits) = (timings, GossipRateLimits.Create(timings));
         return _limits;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class SessionRateLimiter
 
     public static int GetMaxBytes(V1.Frame.KindOneofCase kind) =>
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
-            ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
+            ? GossipRateLimits.BulkFrameBytes : GossipRateLimits.FrameBytes;
 
     /// <summary>
     /// Lets the peer send, free of rate limits, the records that this node requested by id, plus one lease renewal
@@ -31,7 +31,7 @@ internal sealed class SessionRateLimiter
     /// Counts a frame against the stream's rate limits; returns false if it must be dropped. <paramref name="linked"/>
     /// is true if the peer is an overlay neighbour.
     /// </summary>
-    public bool TryCharge(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
+    public bool TryCharge(V1.Frame frame, int bytes, bool linked, GossipRateLimits limits, long nowMs) =>
         frame.KindCase switch
         {
             V1.Frame.KindOneofCase.Push => TryChargePush(frame.Push.Envelopes.Count, bytes, linked, limits, nowMs),
@@ -50,10 +50,10 @@ internal sealed class SessionRateLimiter
         };
 
     /// <summary>Counts a record that the peer announced but never sent; false if it did so too often.</summary>
-    public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
+    public bool TryChargeBrokenPromise(GossipRateLimits limits, long nowMs) =>
         _promises.TryTake(limits.Promises, 1, nowMs);
 
-    private bool TryChargePush(int records, int bytes, bool linked, AdmissionLimits limits, long nowMs)
+    private bool TryChargePush(int records, int bytes, bool linked, GossipRateLimits limits, long nowMs)
     {
         var (freeRecords, freeBytes) = (Math.Min(records, _recordAllowance), Math.Min(bytes, _byteAllowance));
         _recordAllowance -= freeRecords;
@@ -65,8 +65,8 @@ internal sealed class SessionRateLimiter
 
     private void SetAllowance(long records)
     {
-        _recordAllowance = Math.Min(records, AdmissionLimits.MaxOutstanding);
-        _byteAllowance = _recordAllowance * AdmissionLimits.BytesPerRequestedRecord;
+        _recordAllowance = Math.Min(records, GossipRateLimits.MaxOutstanding);
+        _byteAllowance = _recordAllowance * GossipRateLimits.BytesPerRequestedRecord;
     }
 
     private static long ToTokens(int bytes, int unit) => 1 + bytes / unit;

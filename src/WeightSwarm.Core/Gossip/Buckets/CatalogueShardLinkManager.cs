@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// addition to the six overlay neighbours. A node with very many shards gets only one link for most of them.
 /// </summary>
 internal sealed class CatalogueShardLinkManager(
-    NodeId self, RecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    NodeId self, GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
     GossipNeighbourManager overlay, PeerAddressDirectory addresses, PeerDialler dialler, SplitMix64 random)
 {
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;

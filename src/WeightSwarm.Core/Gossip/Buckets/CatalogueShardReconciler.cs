@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// (buckets) with other subscribers; an unsharded node answers for whichever scope a peer asks about.
 /// </summary>
 internal sealed class CatalogueShardReconciler(
-    RecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
     ReconciliationExchange comparisons)
 {
     private const int MaxConcurrent = 4;
@@ -108,7 +108,7 @@ internal sealed class CatalogueShardReconciler(
 
     private static int GetBucket(V1.Reconcile message) => (int)(message.Scope - FirstBucketScope);
 
-    private RecordIndex? FindIndex(Session session, uint scope, Instant now)
+    private RecordReconciliationIndex? FindIndex(Session session, uint scope, Instant now)
     {
         if (scope == AntiEntropy.AllScope || buckets is null) return null;
         if (scope >= FirstBucketScope && !buckets.Own.Has((int)(scope - FirstBucketScope))) return null;

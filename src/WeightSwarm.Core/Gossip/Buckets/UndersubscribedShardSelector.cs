@@ -31,13 +31,13 @@ internal static class UndersubscribedShardSelector
         return selected;
     }
 
-    private static bool CanTake(NodeView node, SwarmView view) =>
+    private static bool CanTake(NetworkMemberSnapshot node, SwarmView view) =>
         !node.Draining && !node.AcceptsNothingNew && !node.BreaksClaims && node.FreeBytes >= view.Policy.SliceBytes;
 
     private static SortedSet<int> GetBucketsInUse(SwarmView view, int bits) =>
         [.. view.Models.Select(m => CatalogueShard.Compute(m.Entry.ModelId, bits))];
 
-    private static int[] CountCandidates(List<NodeView> nodes, int buckets)
+    private static int[] CountCandidates(List<NetworkMemberSnapshot> nodes, int buckets)
     {
         var candidates = new int[buckets];
         foreach (var node in nodes)
@@ -50,7 +50,7 @@ internal static class UndersubscribedShardSelector
         return candidates;
     }
 
-    private static bool IsAmongFirst(NodeId self, int bucket, List<NodeView> others, int first)
+    private static bool IsAmongFirst(NodeId self, int bucket, List<NetworkMemberSnapshot> others, int first)
     {
         var own = CatalogueShard.Score(self, bucket);
         foreach (var other in others)

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// side's records have expired on the other, and only the addresses can reconnect them.
 /// </summary>
 internal sealed class PeerAddressDirectory(
-    NodeId self, RecordSet records, IMembershipQueries members, CoreOutputCollector outbox, SplitMix64 random,
+    NodeId self, GossipRecordSet records, IMembershipQueries members, CoreOutputCollector outbox, SplitMix64 random,
     ReadOnlyMemory<byte> secret)
 {
     private const int MaxFailures = 5, MaxAddresses = 1 << 18, MaxUnconfirmed = 32, MaxOwn = 16, MaxDraws = 64;
@@ -76,7 +76,7 @@ internal sealed class PeerAddressDirectory(
     public void Learn(Record node, IPAddress? source, Instant now)
     {
         if (node.Author == self || !members.IsAdmitted(node.Author)) return;
-        var body = RecordBodies.ReadNode(node);
+        var body = RecordBodyCodec.ReadNode(node);
         var listed = NodeRecordAddresses.GetGossip(body).Concat(_hasIPv6 ? NodeRecordAddresses.GetIPv6Gossip(body) : [])
             .ToList();
         foreach (var old in GetAddresses(node.Author).Where(a => !a.Invited && !listed.Contains(a.EndPoint)).ToList())

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
-    GossipNeighbourManager overlay, IMembershipQueries members, RecordSet records, SplitMix64 random)
+    GossipNeighbourManager overlay, IMembershipQueries members, GossipRecordSet records, SplitMix64 random)
 {
     private const int MaxDials = 4;
 

@@ -11,7 +11,8 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// node. The latter also repairs a partitioned overlay. In sharded mode, each catalogue shard is reconciled separately,
 /// outside this class.
 /// </summary>
-internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
+internal sealed class AntiEntropy(
+    GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
     /// <summary>Ids of the two record sets to reconcile: all records, and those outside catalogue shards.</summary>
     public const uint AllScope = 0, GlobalScope = 1;

@@ -12,11 +12,12 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <paramref name="trustsPeers"/> means that all peers run in this process, so fingerprints need not be secure.
 /// </summary>
 internal sealed class ReconciliationExchange(
-    RecordSet records, RecordSender sender, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, bool trustsPeers)
+    GossipRecordSet records, RecordSender sender, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret,
+    bool trustsPeers)
 {
     private ulong _lastSession;
 
-    public RecordSetReconciler CreateReconciler(RecordIndex index) => new(index, trustsPeers);
+    public RecordSetReconciler CreateReconciler(RecordReconciliationIndex index) => new(index, trustsPeers);
 
     public void Start(Session session, RecordSetReconciler reconciler, uint scope)
     {

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// whose own lease has expired unless it has the lease renewal, so the renewal is sent first, once for all records that
 /// it covers.
 /// </summary>
-internal sealed class RecordSender(RecordSet records, CoreOutputCollector outbox)
+internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector outbox)
 {
     private const int MaxWanted = 1024;
 

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
-    RecordSigner author, RecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
-    CoreOutputCollector outbox, CoreTime time)
+    RecordSigner author, GossipRecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
+    CoreOutputCollector outbox, CurrentInputTime time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 

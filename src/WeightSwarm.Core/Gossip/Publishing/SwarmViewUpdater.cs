@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Keeps the network view in sync with the record set.</summary>
 internal sealed class SwarmViewUpdater(
-    RecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutputCollector outbox)
+    GossipRecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutputCollector outbox)
 {
     /// <summary>Applies an accepted record to the network view, and removes any records that it invalidates.</summary>
     public void OnAccepted(Record record, Instant now)
@@ -28,7 +28,7 @@ internal sealed class SwarmViewUpdater(
     {
         views.OnExpired(record, now);
         if (record.Kind == RecordKind.Observation)
-            liveness.RemoveObservation(record.Author, new NodeId(RecordBodies.GetModel(record)));
+            liveness.RemoveObservation(record.Author, new NodeId(RecordBodyCodec.GetModel(record)));
         outbox.Add(new CoreOutput.Forget(record));
     }
 

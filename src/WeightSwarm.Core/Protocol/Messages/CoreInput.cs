@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An event for the node's replication state machine to handle.</summary>
+/// <summary>An event for the node's protocol state machine to handle.</summary>
 public abstract record CoreInput
 {
     private CoreInput()
@@ -31,17 +31,17 @@ public abstract record CoreInput
     public sealed record FrameArrived(SessionId Session, V1.Frame Frame) : CoreInput;
 
     /// <summary>
-    /// The I/O layer detected a protocol violation that the replication state machine cannot see: an invalid frame, an
+    /// The I/O layer detected a protocol violation that the protocol state machine cannot see: an invalid frame, an
     /// unrequested answer or a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if
     /// the stream is gone.
     /// </summary>
     public sealed record ViolationDetected(
         SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
-    /// <summary>The replication state machine's event loop ran late by this many milliseconds.</summary>
+    /// <summary>The protocol state machine's event loop ran late by this many milliseconds.</summary>
     public sealed record Lagged(long Ms) : CoreInput;
 
-    /// <summary>An attempt to dial a peer, requested by the replication state machine, failed.</summary>
+    /// <summary>An attempt to dial a peer, requested by the protocol state machine, failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
     /// <summary>An attempt to connect back to a peer, to test that it is reachable, has ended.</summary>
@@ -148,21 +148,21 @@ public abstract record CoreInput
         : CoreInput;
 
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
-    public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+    public sealed record AuditEnded(ReplicaKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
     /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
-    public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
+    public sealed record TimedEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>
     /// A challenge ended in which another node had to prove its announced download progress. <paramref name="Fault"/>
     /// describes a bad answer, or is empty.
     /// </summary>
-    public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+    public sealed record ProgressEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
-    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Saved) : CoreInput;
+    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Saved) : CoreInput;
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashHeld(Hash256 Model, SliceSet Slices) : CoreInput;

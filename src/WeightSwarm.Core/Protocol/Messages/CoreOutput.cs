@@ -57,23 +57,23 @@ public abstract record CoreOutput
     /// Challenge a node to prove that it stores 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> Merkle
     /// leaves, selected by the nonce. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
+    public sealed record RequestAudit(ReplicaKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
     /// Ask a node to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> byte ranges, selected by the nonce, of
     /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
+    public sealed record RequestTimedHash(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
     /// Challenge a node that is fetching a model slice to prove that it has one Merkle leaf. The nonce selects the leaf
     /// from the parts that the node has announced as downloaded. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestProgressProof(CopyKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
+    public sealed record RequestProgressProof(ReplicaKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
 
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
-    public sealed record SaveAudits(CopyKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
+    public sealed record SaveAudits(ReplicaKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>
     /// Move a model slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>Collects the outputs that the node's state machine produces while handling one input.</summary>
+/// <summary>Collects the outputs that the protocol state machine produces while handling one input.</summary>
 internal sealed class CoreOutputCollector
 {
     private const int PushBytes = 48 * 1024;

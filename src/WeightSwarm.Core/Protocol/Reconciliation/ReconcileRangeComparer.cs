@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
 /// one fingerprint covers them all. The first few expansions take priority, so every round makes progress.
 /// </remarks>
-internal sealed class ReconcileRangeComparer(RecordIndex index, RangeFingerprintKey key)
+internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, RangeFingerprintKey key)
 {
     private const int PriorityExpansions = 8;
     private readonly ReconcileMessageWriter _writer = new();

@@ -6,7 +6,7 @@ internal interface IIndexRangeVisitor
     void Visit(ReadOnlySpan<RecordIndexItem> run);
 }
 
-/// <summary>A node of the B+ tree behind <see cref="RecordIndex"/>.</summary>
+/// <summary>A node of the B+ tree behind <see cref="RecordReconciliationIndex"/>.</summary>
 internal abstract class RecordIndexNode
 {
     /// <summary>Number of items in this subtree.</summary>

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// list of ids or 16 subranges. The receiver of a list pushes the records that the sender lacks and requests those that
 /// it lacks itself, with no further reply.
 /// </remarks>
-internal sealed class RecordSetReconciler(RecordIndex index, bool trusts = false)
+internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool trusts = false)
 {
     private ulong _session;
     private RangeFingerprintKey? _key;

@@ -32,7 +32,7 @@ public static class AuditReportCodec
     public static long GetTtlMs(Timings timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
 
     /// <summary>Finds a node's unexpired audit report; null if there is none.</summary>
-    public static Record? Find(RecordSet records, NodeId auditor) =>
+    public static Record? Find(GossipRecordSet records, NodeId auditor) =>
         records.Find(RecordKey.Create(auditor, RecordKind.AuditReport, []));
 
     /// <summary>Returns the eight-byte id of a node and model pair, as a big-endian number.</summary>
@@ -50,7 +50,7 @@ public static class AuditReportCodec
     /// are left out.
     /// </summary>
     public static V1.AuditReport Write(
-        IReadOnlyDictionary<CopyKey, ReplicaAuditHistory> copies, long unixMs, Timings timings)
+        IReadOnlyDictionary<ReplicaKey, ReplicaAuditHistory> copies, long unixMs, Timings timings)
     {
         var passes = new SortedDictionary<(uint Ago, ulong Name), List<int>>();
         foreach (var (copy, audits) in copies)
@@ -73,13 +73,13 @@ public static class AuditReportCodec
 
     /// <summary>Whether an audit report is within the size and age limits.</summary>
     internal static bool IsValid(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
-        body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
+        body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodyCodec.MaxSlices / 8 && p.Ago <= 1 << 10);
 
     /// <summary>
     /// Returns when the report's author last audited a replica successfully, or 0 if it is not listed. The time is in
     /// Unix milliseconds by the author's clock, rounded down to an eighth of an audit period.
     /// </summary>
-    public static long GetPassedMs(Record report, CopyKey copy, Timings timings)
+    public static long GetPassedMs(Record report, ReplicaKey copy, Timings timings)
     {
         var name = ComputeCopyId(copy.Holder, copy.Model);
         foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)

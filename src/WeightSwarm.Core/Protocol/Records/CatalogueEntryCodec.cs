@@ -20,10 +20,10 @@ internal static class CatalogueEntryCodec
         Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
         Extent = body.Extent switch
         {
-            V1.Extent.Commit => Extent.Commit,
-            V1.Extent.Selection => Extent.Selection,
-            V1.Extent.Unconfirmed => Extent.Unconfirmed,
-            _ => Extent.Unknown,
+            V1.Extent.Commit => CommitCoverage.Commit,
+            V1.Extent.Selection => CommitCoverage.Selection,
+            V1.Extent.Unconfirmed => CommitCoverage.Unconfirmed,
+            _ => CommitCoverage.Unknown,
         },
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
@@ -53,9 +53,9 @@ internal static class CatalogueEntryCodec
             Revision = entry.Revision,
             Extent = entry.Extent switch
             {
-                Extent.Commit => V1.Extent.Commit,
-                Extent.Selection => V1.Extent.Selection,
-                Extent.Unconfirmed => V1.Extent.Unconfirmed,
+                CommitCoverage.Commit => V1.Extent.Commit,
+                CommitCoverage.Selection => V1.Extent.Selection,
+                CommitCoverage.Unconfirmed => V1.Extent.Unconfirmed,
                 _ => V1.Extent.Unspecified,
             },
             InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),
@@ -107,9 +107,9 @@ internal static class CatalogueEntryCodec
 
     /// <summary>Whether the body is a valid catalogue entry for the model id in the record's subject.</summary>
     public static bool IsValid(V1.Entry body, ReadOnlySpan<byte> subject) =>
-        body.Model.Length is > 0 and <= RecordBodies.MaxTextLength &&
-        body.Revision.Length is > 0 and <= RecordBodies.MaxTextLength &&
-        body.Licence.Length <= RecordBodies.MaxTextLength && body.Source.Length <= RecordBodies.MaxTextLength &&
+        body.Model.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
+        body.Revision.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
+        body.Licence.Length <= RecordBodyCodec.MaxTextLength && body.Source.Length <= RecordBodyCodec.MaxTextLength &&
         body.Origin.Length <= Origin.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
         subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
@@ -128,7 +128,7 @@ internal static class CatalogueEntryCodec
     private static bool IsValidGeometry(V1.Entry body) =>
         body.PieceLength is >= 16 << 10 and <= 256 << 20 && ulong.IsPow2(body.PieceLength) &&
         body.Pieces is >= 1 and <= 1 << 24 && body.PiecesPerSlice is >= 1 and <= 1 << 24 &&
-        body.SliceLeaves.Count is >= 1 and <= RecordBodies.MaxSlices &&
+        body.SliceLeaves.Count is >= 1 and <= RecordBodyCodec.MaxSlices &&
         body.SliceLeaves.Count == (body.Pieces + body.PiecesPerSlice - 1) / body.PiecesPerSlice &&
         body.SliceLeaves.All(l => l <= int.MaxValue && l <= body.PiecesPerSlice * body.PieceLength >> 14) &&
         body.Bytes is >= 1 and <= 1UL << 50 && body.Files is >= 1 and <= 200_000 && body.Copies <= 64 &&

@@ -5,17 +5,17 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>A reconciliation index for each catalogue shard (bucket), and one for records in no shard.</summary>
 internal sealed class CatalogueShardRecordIndexes(int bits)
 {
-    private readonly SortedDictionary<int, RecordIndex> _buckets = [];
+    private readonly SortedDictionary<int, RecordReconciliationIndex> _buckets = [];
 
-    public RecordIndex Global { get; } = new();
+    public RecordReconciliationIndex Global { get; } = new();
 
     public void Add(Record record) => GetIndex(record).Add(new RecordIndexItem(record.IssuedDay, record.Id));
 
     public void Remove(Record record) => GetIndex(record).Remove(new RecordIndexItem(record.IssuedDay, record.Id));
 
-    public RecordIndex GetBucket(int bucket)
+    public RecordReconciliationIndex GetBucket(int bucket)
     {
-        if (!_buckets.TryGetValue(bucket, out var index)) _buckets.Add(bucket, index = new RecordIndex());
+        if (!_buckets.TryGetValue(bucket, out var index)) _buckets.Add(bucket, index = new RecordReconciliationIndex());
         return index;
     }
 
@@ -27,7 +27,7 @@ internal sealed class CatalogueShardRecordIndexes(int bits)
             _buckets.Remove(bucket);
     }
 
-    private RecordIndex GetIndex(Record record)
+    private RecordReconciliationIndex GetIndex(Record record)
     {
         var bucket = CatalogueShard.Compute(record, bits);
         return bucket == CatalogueShard.None ? Global : GetBucket(bucket);

@@ -13,7 +13,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     private bool _isSharded;
 
     /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
-    public RecordIndex Main { get; private set; } = new();
+    public RecordReconciliationIndex Main { get; private set; } = new();
 
     /// <summary>All records except the expired network rules and catalogue entries that version 0.1 drops.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
@@ -31,13 +31,13 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     public void Unshard()
     {
-        (_isSharded, _scopes, Main) = (false, null, new RecordIndex());
+        (_isSharded, _scopes, Main) = (false, null, new RecordReconciliationIndex());
         foreach (var record in table.All) Main.Add(new RecordIndexItem(record.IssuedDay, record.Id));
     }
 
-    public RecordIndex GetGlobal(int bits) => GetScopes(bits).Global;
+    public RecordReconciliationIndex GetGlobal(int bits) => GetScopes(bits).Global;
 
-    public RecordIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
+    public RecordReconciliationIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
     /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
     public void Trim(ShardedRecordFilter kept) => _scopes?.Trim(kept);

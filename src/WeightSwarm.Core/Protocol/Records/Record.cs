@@ -54,7 +54,7 @@ public sealed class Record
     /// Whether the record exists only to retract the previous one with its key. It is kept for as long as the allowed
     /// clock skew.
     /// </summary>
-    public bool IsRetraction => TtlMs == RecordSet.RetractionTtlMs;
+    public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;
 
     /// <summary>Whether the issue time or sequence number is later than a time in Unix milliseconds.</summary>
     public bool IsDatedAfter(long unixMs) => IssuedMs > unixMs || Seq > (ulong)unixMs;

@@ -59,7 +59,7 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
         long notBeforeMs = 0) =>
         RecordEnvelopeCodec.Write(
             signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
-            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
+            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.CatalogueTtlMs);
 
     /// <summary>
     /// Re-signs this key's network rules or catalogue entry, keeping the record's dates and unknown fields. The new
@@ -74,7 +74,7 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
         var body = record.Kind == RecordKind.Entry
             ? CatalogueEntryCodec.WithDates(record) : ByteString.CopyFrom(record.Body);
         return RecordEnvelopeCodec.Write(
-            signer, network, record.Kind, record.Subject, body, seq, unixMs, RecordSet.CatalogueTtlMs);
+            signer, network, record.Kind, record.Subject, body, seq, unixMs, GossipRecordSet.CatalogueTtlMs);
     }
 
     /// <summary>

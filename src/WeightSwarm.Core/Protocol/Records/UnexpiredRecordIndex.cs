@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
     // Built on first use: a node that meets no old daemon does not pay for it.
-    private RecordIndex? _index;
+    private RecordReconciliationIndex? _index;
 
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
@@ -19,11 +19,11 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 
     /// <summary>Brings the index up to date and returns it, always as the same object.</summary>
-    public RecordIndex Get(long cutoffMs)
+    public RecordReconciliationIndex Get(long cutoffMs)
     {
         if (_index is not null && cutoffMs >= _cutoffMs && cutoffMs < _nextLapseMs) return _index;
         var isNew = _index is null;
-        _index ??= new RecordIndex();
+        _index ??= new RecordReconciliationIndex();
         (_cutoffMs, _nextLapseMs) = (cutoffMs, long.MaxValue);
         foreach (var record in table.All)
             if (HasLapsed(record, cutoffMs)) Remove(record);

@@ -24,14 +24,15 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
 
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
     private readonly SortedDictionary<NodeId, long> _started = [];
-    private ImmutableSortedDictionary<NodeId, NodeView>? _nodes;
+    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;
     private AuditSchedule? _schedule;
     private (SwarmView View, Instant Now)? _scanned;
     private long _version = -1, _scannedUnixMs = long.MinValue;
     private bool _isFirst = true;
 
     /// <summary>A model at the last scan. <c>Complete</c>: every node storing it had a known node record.</summary>
-    private sealed record ScannedModel(ModelView View, bool Complete, SortedDictionary<NodeId, SliceSet> Advertised);
+    private sealed record ScannedModel(
+        ModelReplicationSnapshot View, bool Complete, SortedDictionary<NodeId, SliceSet> Advertised);
 
     /// <summary>Monotonic time at which the next audit period (epoch) starts for any replica.</summary>
     public long NextMs { get; private set; } = long.MinValue;
@@ -40,7 +41,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
 
     public bool IsDue(SwarmView view, Instant now) => IsEpochDue(now) || view.Version != _version;
 
-    public ImmutableArray<NodeId> GetAuditors(CopyKey copy, long epoch, SwarmView view, Instant now)
+    public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch, SwarmView view, Instant now)
     {
         _scanned ??= (view, now);
         return Schedule.GetAuditors(copy, epoch);
@@ -71,7 +72,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
         (_version, _scannedUnixMs, _isFirst) = (view.Version, now.UnixMs, false);
     }
 
-    private void ScanModel(SwarmView view, ModelView model, ScannedModel? before, Instant now)
+    private void ScanModel(SwarmView view, ModelReplicationSnapshot model, ScannedModel? before, Instant now)
     {
         var advertised = new SortedDictionary<NodeId, SliceSet>();
         var complete = true;
@@ -86,14 +87,14 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
             var known = before?.Advertised.GetValueOrDefault(holder.Node) ?? SliceSet.Empty;
             foreach (var slice in holder.Verified.Slices)
                 ScheduleReplica(
-                    new CopyKey(holder.Node, model.Entry.ModelId, slice), !_isFirst && !known.Contains(slice),
+                    new ReplicaKey(holder.Node, model.Entry.ModelId, slice), !_isFirst && !known.Contains(slice),
                     view.Policy.Timings, now);
             advertised.Add(holder.Node, holder.Verified);
         }
         _seen[model.Entry.ModelId] = new ScannedModel(model, complete, advertised);
     }
 
-    private void ScanNewEpochs(SwarmView view, ModelView model, Instant now)
+    private void ScanNewEpochs(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
         var timings = view.Policy.Timings;
         foreach (var holder in model.Holders)
@@ -101,14 +102,14 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
             if (holder.Node == self) continue;
             foreach (var slice in holder.Verified.Slices)
             {
-                var copy = new CopyKey(holder.Node, model.Entry.ModelId, slice);
+                var copy = new ReplicaKey(holder.Node, model.Entry.ModelId, slice);
                 if (AuditSchedule.GetEpochAndStart(copy, now.UnixMs, timings).StartMs > _scannedUnixMs)
                     ScheduleReplica(copy, isNew: false, timings, now);
             }
         }
     }
 
-    private void ScheduleReplica(CopyKey copy, bool isNew, Timings timings, Instant now)
+    private void ScheduleReplica(ReplicaKey copy, bool isNew, Timings timings, Instant now)
     {
         // This node retries a replica that it marked as failed, regardless of the schedule, until it clears.
         var hasCredit = tracker.Get(copy).HasCredit;
@@ -129,7 +130,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     /// Returns the monotonic time of this node's turn to audit a replica. A turn that has already passed, as after
     /// starting in mid-period, is rescheduled with a short jitter.
     /// </summary>
-    private static long GetTurnMs(CopyKey copy, long epoch, int place, Timings timings, Instant now)
+    private static long GetTurnMs(ReplicaKey copy, long epoch, int place, Timings timings, Instant now)
     {
         var inMs = AuditSchedule.GetDueMs(copy, epoch, place, timings) - now.UnixMs;
         return now.MonotonicMs + (inMs >= 0 ? inMs : AuditSchedule.GetJitterMs(copy, timings.AuditMs / 6));
@@ -161,7 +162,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
             if (model.Holders.BinarySearch(id) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                 {
-                    var copy = new CopyKey(id, model.Entry.ModelId, slice);
+                    var copy = new ReplicaKey(id, model.Entry.ModelId, slice);
                     if (now.UnixMs - tracker.Get(copy).RestartMs < RestartPeriods * timings.AuditMs) continue;
                     if (Schedule.GetAuditorRank(self, copy, AuditSchedule.GetEpoch(copy, now.UnixMs, timings)) != 0)
                         continue;
@@ -193,6 +194,6 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     /// Schedules a one-leaf audit of a failed replica. Only if it passes does the longer series of challenges follow
     /// that can clear the failure.
     /// </summary>
-    private void AddRetry(CopyKey copy, long dueMs) => queue.Add(new ScheduledAudit(
+    private void AddRetry(ReplicaKey copy, long dueMs) => queue.Add(new ScheduledAudit(
         copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves));
 }

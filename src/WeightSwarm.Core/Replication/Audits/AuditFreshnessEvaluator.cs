@@ -43,7 +43,7 @@ public sealed class AuditFreshnessEvaluator(
     private readonly AuditSchedule _schedule = new(view, now);
 
     /// <summary>Returns the evidence, such as a recent audit, that a replica really exists.</summary>
-    public ReplicaEvidence GetEvidence(CopyKey copy)
+    public ReplicaEvidence GetEvidence(ReplicaKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaEvidence.Away : ReplicaEvidence.Own;
         if (!tracker.Get(copy).HasCredit) return ReplicaEvidence.Failed;
@@ -55,10 +55,10 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
-    public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
+    public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
     /// <summary>Returns, per model, the lowest number of counted and verified replicas among its slices.</summary>
-    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
+    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelReplicationSnapshot> models)
     {
         var nodes = new PlannerNodeTable(view, now);
         return models.ToImmutableSortedDictionary(
@@ -74,7 +74,7 @@ public sealed class AuditFreshnessEvaluator(
             var verified = 0;
             for (var i = 0; i < tally.Statuses.Length; i++)
                 if (tally.Statuses[i] == ReplicaCountStatus.Counted &&
-                    IsVerified(new CopyKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
+                    IsVerified(new ReplicaKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
                     verified++;
             min = Math.Min(min, verified);
         }
@@ -85,7 +85,7 @@ public sealed class AuditFreshnessEvaluator(
     /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), and the number of auditors
     /// consulted. The search stops at the first pass within two audit periods.
     /// </summary>
-    private (long PassedMs, int Auditors) FindLastPass(CopyKey copy)
+    private (long PassedMs, int Auditors) FindLastPass(ReplicaKey copy)
     {
         var timings = view.Policy.Timings;
         var (oldest, newest) = (now.UnixMs - AuditReportCodec.GetFreshMs(timings), now.UnixMs + timings.ClockSkewMs);
@@ -104,7 +104,7 @@ public sealed class AuditFreshnessEvaluator(
         return (passed, auditors);
     }
 
-    private bool IsAway(CopyKey copy) =>
+    private bool IsAway(ReplicaKey copy) =>
         view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Away.Contains(copy.Slice);
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// blocks: the I/O layer sends the challenges and reports their outcomes.
 /// </summary>
 internal sealed class AuditRunner(
-    NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, RecordSet records)
+    NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
     private const int MaxConcurrent = 16, MaxTries = 3;
     private const int BurstLeaves = StorageChallengeBlockSelector.MaxLeaves,
@@ -21,7 +21,7 @@ internal sealed class AuditRunner(
     private const int ProofBytes = 17_200, BytesPerSecond = 50_000;
 
     private readonly AuditQueue _queue = new();
-    private readonly SortedDictionary<CopyKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
+    private readonly SortedDictionary<ReplicaKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
     private readonly SortedSet<NodeId> _challengedHolders = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
     private AuditAssignmentScanner? _scanner;
@@ -38,7 +38,7 @@ internal sealed class AuditRunner(
     public long NextDueMs => Math.Min(
         _scanner?.NextMs ?? long.MaxValue, _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
-    public void Restore(IEnumerable<KeyValuePair<CopyKey, ReplicaAuditHistory>> saved)
+    public void Restore(IEnumerable<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> saved)
     {
         foreach (var (copy, audits) in saved) Tracker.Restore(copy, audits);
     }
@@ -80,7 +80,7 @@ internal sealed class AuditRunner(
         _open.Remove(ended.Copy);
         _challengedHolders.Remove(ended.Copy.Holder);
         var (audit, timings) = (open.Audit, view.Policy.Timings);
-        var context = new AuditOutcomeContext(
+        var context = new ConditionsAtAuditEnd(
             now.UnixMs, IsAdvertised(view, ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
         var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);
         outbox.Add(new CoreOutput.SaveAudits(ended.Copy, Tracker.Get(ended.Copy)));
@@ -113,7 +113,7 @@ internal sealed class AuditRunner(
     /// Schedules a series of Merkle proof challenges after a timed hash mismatch. The proofs are verified against the
     /// manifest, so they show which node has the wrong data.
     /// </summary>
-    public void ConfirmMismatch(CopyKey copy, Instant now) =>
+    public void ConfirmMismatch(ReplicaKey copy, Instant now) =>
         Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
 
     private void Add(ScheduledAudit audit) => _queue.Add(audit);
@@ -161,7 +161,7 @@ internal sealed class AuditRunner(
     /// After a node fails an audit, schedules a series of challenges for each of its other replicas. Does so at most
     /// once per audit period.
     /// </summary>
-    private void AuditOtherReplicas(SwarmView view, CopyKey failed, Instant now)
+    private void AuditOtherReplicas(SwarmView view, ReplicaKey failed, Instant now)
     {
         var timings = view.Policy.Timings;
         if (_suspectMs.TryGetValue(failed.Holder, out var at) && now.MonotonicMs - at < timings.AuditMs) return;
@@ -170,7 +170,7 @@ internal sealed class AuditRunner(
         foreach (var model in view.Watched)
             if (model.Holders.FirstOrDefault(h => h.Node == failed.Holder) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
-                    if (new CopyKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
+                    if (new ReplicaKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
                         Add(new ScheduledAudit(
                             copy, AuditCause.Failure, dueMs += GetGapMs(timings), BurstLeaves, BurstChallenges));
     }
@@ -198,7 +198,7 @@ internal sealed class AuditRunner(
                 _suspectMs.Remove(holder);
     }
 
-    private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
+    private static bool IsAdvertised(SwarmView view, ReplicaKey copy) =>
         view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 

@@ -32,17 +32,17 @@ internal sealed class AuditSchedule
 
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
-    public static long GetEpoch(CopyKey copy, long unixMs, Timings timings) =>
+    public static long GetEpoch(ReplicaKey copy, long unixMs, Timings timings) =>
         (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;
 
     /// <summary>Returns the start of a replica's audit period (epoch), in Unix milliseconds.</summary>
-    public static long GetStartMs(CopyKey copy, long epoch, Timings timings) =>
+    public static long GetStartMs(ReplicaKey copy, long epoch, Timings timings) =>
         epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
     /// <summary>
     /// Returns a replica's epoch (audit period) number at a time, and its start in Unix milliseconds.
     /// </summary>
-    internal static (long Epoch, long StartMs) GetEpochAndStart(CopyKey copy, long unixMs, Timings timings)
+    internal static (long Epoch, long StartMs) GetEpochAndStart(ReplicaKey copy, long unixMs, Timings timings)
     {
         var offset = GetOffsetMs(HashReplica(copy), timings);
         var epoch = (unixMs - offset) / timings.AuditMs;
@@ -53,12 +53,12 @@ internal sealed class AuditSchedule
     /// Returns when an auditor is due to audit a replica, in Unix milliseconds. <paramref name="place"/> is the
     /// auditor's rank, 0 to 2.
     /// </summary>
-    public static long GetDueMs(CopyKey copy, long epoch, int place, Timings timings) =>
+    public static long GetDueMs(ReplicaKey copy, long epoch, int place, Timings timings) =>
         GetStartMs(copy, epoch, timings) + GetJitterMs(copy, timings.AuditMs / PerCopy) +
         place * timings.AuditMs / PerCopy;
 
     /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that differs between replicas.</summary>
-    public static long GetJitterMs(CopyKey copy, long boundMs) =>
+    public static long GetJitterMs(ReplicaKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
     /// <summary>Returns the next time, in Unix milliseconds, at which any replica's audit period starts.</summary>
@@ -74,7 +74,7 @@ internal sealed class AuditSchedule
     }
 
     /// <summary>Returns a replica's auditors in turn order; fewer than three if failure domains are too few.</summary>
-    public ImmutableArray<NodeId> GetAuditors(CopyKey copy, long epoch)
+    public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);
         if (holder < 0) return [];
@@ -92,7 +92,7 @@ internal sealed class AuditSchedule
     }
 
     /// <summary>Returns a node's zero-based rank among a replica's auditors, or -1 if it is not one of them.</summary>
-    public int GetAuditorRank(NodeId auditor, CopyKey copy, long epoch)
+    public int GetAuditorRank(NodeId auditor, ReplicaKey copy, long epoch)
     {
         var (self, holder) = (_nodes.Find(auditor), _nodes.Find(copy.Holder));
         if (self < 0 || holder < 0 || !MayAudit(self, holder)) return -1;
@@ -153,10 +153,10 @@ internal sealed class AuditSchedule
         return false;
     }
 
-    private static ulong GetOrderDigest(CopyKey copy, long epoch) =>
+    private static ulong GetOrderDigest(ReplicaKey copy, long epoch) =>
         SplitMix64.Mix(HashReplica(copy) + SplitMix64.Mix((ulong)epoch ^ EpochSeed));
 
-    private static ulong HashReplica(CopyKey copy) => RendezvousHashing.Draw(
+    private static ulong HashReplica(ReplicaKey copy) => RendezvousHashing.Draw(
         SplitMix64.Mix(RendezvousHashing.ComputeOrderDigest(_salt, copy.Model) + (ulong)copy.Slice),
         RendezvousHashing.ComputeNodeDigest(copy.Holder));
 

@@ -26,7 +26,7 @@ public enum AuditVerdict
 /// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
 /// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
 /// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
-public readonly record struct AuditOutcomeContext(
+public readonly record struct ConditionsAtAuditEnd(
     long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
 
 /// <summary>
@@ -43,30 +43,30 @@ public sealed class AuditTracker
     /// <summary>Number of consecutive Merkle leaves that a failed replica must prove to be counted again.</summary>
     public const int ClearingLeaves = 16;
 
-    private readonly SortedDictionary<CopyKey, ReplicaAuditHistory> _copies = [];
+    private readonly SortedDictionary<ReplicaKey, ReplicaAuditHistory> _copies = [];
 
     /// <summary>The failed replicas and their failure times, in Unix milliseconds.</summary>
-    public ImmutableSortedDictionary<CopyKey, long> Failed { get; private set; } =
-        ImmutableSortedDictionary<CopyKey, long>.Empty;
+    public ImmutableSortedDictionary<ReplicaKey, long> Failed { get; private set; } =
+        ImmutableSortedDictionary<ReplicaKey, long>.Empty;
 
     /// <summary>All replicas that have an audit history, in key order.</summary>
-    public IReadOnlyDictionary<CopyKey, ReplicaAuditHistory> Copies => _copies;
+    public IReadOnlyDictionary<ReplicaKey, ReplicaAuditHistory> Copies => _copies;
 
     /// <summary>Returns the audit history of a replica.</summary>
-    public ReplicaAuditHistory Get(CopyKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
+    public ReplicaAuditHistory Get(ReplicaKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
 
     /// <summary>Restores a history saved by an earlier run.</summary>
-    public void Restore(CopyKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
+    public void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
     /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
-    public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
+    public void NoteRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
     /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
     /// passed audit becomes stale, since its age is unknown. A failure stays in force and is retried as if it had
     /// happened now.
     /// </summary>
-    internal List<CopyKey> CorrectFutureTimes(long unixMs, Timings timings)
+    internal List<ReplicaKey> CorrectFutureTimes(long unixMs, Timings timings)
     {
         var horizon = unixMs + timings.ClockSkewMs;
         var changed = _copies.Where(copy => copy.Value.PassedMs > horizon || copy.Value.FailedMs > horizon
@@ -83,7 +83,7 @@ public sealed class AuditTracker
     }
 
     /// <summary>Deletes the audit history of a replica.</summary>
-    public void Forget(CopyKey copy)
+    public void Forget(ReplicaKey copy)
     {
         _copies.Remove(copy);
         Failed = Failed.Remove(copy);
@@ -91,7 +91,7 @@ public sealed class AuditTracker
 
     /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
     public AuditVerdict RecordOutcome(
-        CopyKey copy, StorageChallengeOutcome outcome, int leaves, AuditOutcomeContext context, Timings timings,
+        ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context, Timings timings,
         string fault = "")
     {
         var (audits, verdict) = outcome switch
@@ -108,7 +108,7 @@ public sealed class AuditTracker
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyPass(
-        ReplicaAuditHistory audits, int leaves, AuditOutcomeContext context)
+        ReplicaAuditHistory audits, int leaves, ConditionsAtAuditEnd context)
     {
         var passed = audits with { PassedMs = context.UnixMs, Passes = audits.Passes + 1, DeniedMs = 0 };
         if (audits.HasCredit) return (passed, AuditVerdict.Passed);
@@ -119,7 +119,7 @@ public sealed class AuditTracker
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyFailure(
-        ReplicaAuditHistory audits, AuditOutcomeContext context, string fault) =>
+        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, string fault) =>
         context.CircuitBreakerOpen
             ? (audits, AuditVerdict.Inconclusive)
             : (audits with
@@ -132,7 +132,7 @@ public sealed class AuditTracker
             }, AuditVerdict.Failed);
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyDenial(
-        ReplicaAuditHistory audits, AuditOutcomeContext context, Timings timings)
+        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, Timings timings)
     {
         if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
         if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);
@@ -146,7 +146,7 @@ public sealed class AuditTracker
             : ApplyFailure(audits, context, "it denies holding a part that it advertises");
     }
 
-    private void Put(CopyKey copy, ReplicaAuditHistory audits)
+    private void Put(ReplicaKey copy, ReplicaAuditHistory audits)
     {
         _copies[copy] = audits;
         Failed = audits.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, audits.FailedMs);

@@ -22,10 +22,10 @@ internal sealed class FetchProgressChallenger(
     private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
         BytesPerSecond = 50_000;
 
-    private readonly SortedDictionary<CopyKey, OpenChallenge> _open = [];
+    private readonly SortedDictionary<ReplicaKey, OpenChallenge> _open = [];
     private readonly SortedDictionary<NodeId, Claimant> _claimants = [];
-    private readonly SortedDictionary<CopyKey, RetryState> _next = [];
-    private ImmutableArray<FetchClaimCheck> _checks = [];
+    private readonly SortedDictionary<ReplicaKey, RetryState> _next = [];
+    private ImmutableArray<FetchProgressCheck> _checks = [];
 
     /// <param name="AskedMs">Time of the last challenge.</param>
     /// <param name="Open">Number of unanswered challenges.</param>
@@ -43,7 +43,7 @@ internal sealed class FetchProgressChallenger(
     public (long Challenges, long Shown) Count { get; private set; }
 
     /// <summary>Sets the model slice fetches, announced by other nodes, whose progress must be proven.</summary>
-    public void SetClaimsToCheck(ImmutableArray<FetchClaimCheck> checks, Instant now)
+    public void SetClaimsToCheck(ImmutableArray<FetchProgressCheck> checks, Instant now)
     {
         _checks = checks;
         if (checks.IsEmpty && _next.Count == 0) return;
@@ -104,7 +104,7 @@ internal sealed class FetchProgressChallenger(
     /// <summary>Whether a node has its maximum of unanswered challenges (just one if it is unresponsive).</summary>
     private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
 
-    private long GetDueMs(FetchClaimCheck check)
+    private long GetDueMs(FetchProgressCheck check)
     {
         var claim = check.Claim;
         if (_open.ContainsKey(claim) || IsBusy(_claimants.GetValueOrDefault(claim.Holder)) ||
@@ -112,7 +112,7 @@ internal sealed class FetchProgressChallenger(
         return Math.Max(attempt.AcceptedAtMs + check.TtlMs / 2, _next.GetValueOrDefault(claim).NotBeforeMs);
     }
 
-    private void Challenge(FetchClaimCheck check, Timings timings, Instant now)
+    private void Challenge(FetchProgressCheck check, Timings timings, Instant now)
     {
         var claim = check.Claim;
         var attempt = views.FindAttempt(claim)!.Value;

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>Binary search by node id over the sorted list of nodes that store a model.</summary>
 internal static class ModelHolderBinarySearch
 {
-    public static Holder? BinarySearch(this ImmutableArray<Holder> holders, NodeId node)
+    public static ModelSlicesOnNode? BinarySearch(this ImmutableArray<ModelSlicesOnNode> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;
         while (low <= high)

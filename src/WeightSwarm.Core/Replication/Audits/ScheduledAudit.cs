@@ -22,18 +22,18 @@ internal enum AuditCause
 /// <c>Challenges</c> counts those still to pass, and <c>Tries</c> counts attempts without a clear answer.
 /// </summary>
 internal sealed record ScheduledAudit(
-    CopyKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);
+    ReplicaKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);
 
 /// <summary>This node's pending audits, one per replica, ordered by due time.</summary>
 internal sealed class AuditQueue
 {
-    private readonly SortedDictionary<CopyKey, ScheduledAudit> _byCopy = [];
-    private readonly SortedSet<(long DueMs, CopyKey Copy)> _queue = [];
+    private readonly SortedDictionary<ReplicaKey, ScheduledAudit> _byCopy = [];
+    private readonly SortedSet<(long DueMs, ReplicaKey Copy)> _queue = [];
 
     /// <summary>Earliest due time (monotonic), or <see cref="long.MaxValue"/> if the queue is empty.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    public ScheduledAudit? Find(CopyKey copy) => _byCopy.GetValueOrDefault(copy);
+    public ScheduledAudit? Find(ReplicaKey copy) => _byCopy.GetValueOrDefault(copy);
 
     public ScheduledAudit Dequeue()
     {
@@ -56,7 +56,7 @@ internal sealed class AuditQueue
         NextDueMs = Math.Min(NextDueMs, audit.DueMs);
     }
 
-    private void Remove(CopyKey copy)
+    private void Remove(ReplicaKey copy)
     {
         if (!_byCopy.Remove(copy, out var audit)) return;
         _queue.Remove((audit.DueMs, copy));

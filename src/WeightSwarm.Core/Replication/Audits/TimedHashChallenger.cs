@@ -17,8 +17,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
 {
     private const int ScansPerPeriod = 720;
 
-    private readonly SortedSet<(long DueMs, CopyKey Copy)> _due = [];
-    private (CopyKey Copy, Nonce Nonce)? _open;
+    private readonly SortedSet<(long DueMs, ReplicaKey Copy)> _due = [];
+    private (ReplicaKey Copy, Nonce Nonce)? _open;
     private long _scannedUnixMs = long.MinValue, _nextScanMs = long.MaxValue;
     private bool _started;
 
@@ -48,7 +48,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         return ended.Outcome == TimedHashOutcome.Different;
     }
 
-    private void Challenge(CopyKey copy, Timings timings, Instant now)
+    private void Challenge(ReplicaKey copy, Timings timings, Instant now)
     {
         // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
@@ -74,7 +74,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
             Tracker.Forget(copy);
     }
 
-    private void ScanModel(ModelView model, Holder own, long from, long until, Timings timings, Instant now)
+    private void ScanModel(
+        ModelReplicationSnapshot model, ModelSlicesOnNode own, long from, long until, Timings timings, Instant now)
     {
         foreach (var slice in own.Verified.Slices)
         {
@@ -83,7 +84,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
             foreach (var holder in model.Holders)
             {
                 if (holder.Node == self || !holder.Verified.Contains(slice)) continue;
-                var copy = new CopyKey(holder.Node, model.Entry.ModelId, slice);
+                var copy = new ReplicaKey(holder.Node, model.Entry.ModelId, slice);
                 var due = GetChallengeTimeMs(copy, from, timings);
                 if (due < until) _due.Add((now.MonotonicMs + Math.Max(0, due - now.UnixMs), copy));
             }
@@ -94,7 +95,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     /// Returns the first time at or after <paramref name="from"/> at which this node should challenge a replica, in
     /// Unix milliseconds.
     /// </summary>
-    private long GetChallengeTimeMs(CopyKey copy, long from, Timings timings)
+    private long GetChallengeTimeMs(ReplicaKey copy, long from, Timings timings)
     {
         var hash = SplitMix64.Mix(
             RendezvousHashing.Draw(RendezvousHashing.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
@@ -104,12 +105,12 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         return start >= from ? start : start + timings.TimedChallengeMs;
     }
 
-    private bool CanChallenge(SwarmView view, CopyKey copy) =>
+    private bool CanChallenge(SwarmView view, ReplicaKey copy) =>
         IsAdvertised(view, copy) && IsAdvertised(view, copy with { Holder = self }) &&
         view.Nodes.TryGetValue(copy.Holder, out var node) && node.AbsentSinceMs is null &&
         !view.FailedAudits.ContainsKey(copy);
 
-    private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
+    private static bool IsAdvertised(SwarmView view, ReplicaKey copy) =>
         view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 }

@@ -20,17 +20,17 @@ public sealed record TimedStorageChallengeResults(int InTime, int Slow, int Diff
 /// </summary>
 public sealed class TimedStorageChallengeTracker
 {
-    private readonly SortedDictionary<CopyKey, TimedStorageChallengeResults> _copies = [];
+    private readonly SortedDictionary<ReplicaKey, TimedStorageChallengeResults> _copies = [];
 
     /// <summary>All challenged replicas, in key order.</summary>
-    public IReadOnlyDictionary<CopyKey, TimedStorageChallengeResults> Copies => _copies;
+    public IReadOnlyDictionary<ReplicaKey, TimedStorageChallengeResults> Copies => _copies;
 
     /// <summary>Returns the results for a replica.</summary>
-    public TimedStorageChallengeResults Get(CopyKey copy) =>
+    public TimedStorageChallengeResults Get(ReplicaKey copy) =>
         _copies.GetValueOrDefault(copy, TimedStorageChallengeResults.None);
 
     /// <summary>Records the outcome of a challenge.</summary>
-    public void RecordOutcome(CopyKey copy, TimedHashOutcome outcome)
+    public void RecordOutcome(ReplicaKey copy, TimedHashOutcome outcome)
     {
         var results = Get(copy);
         _copies[copy] = outcome switch
@@ -43,5 +43,5 @@ public sealed class TimedStorageChallengeTracker
     }
 
     /// <summary>Deletes the results for a replica.</summary>
-    public void Forget(CopyKey copy) => _copies.Remove(copy);
+    public void Forget(ReplicaKey copy) => _copies.Remove(copy);
 }

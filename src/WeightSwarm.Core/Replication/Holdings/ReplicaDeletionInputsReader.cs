@@ -28,20 +28,20 @@ internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, I
         };
     }
 
-    public ModelView? FindModel(Hash256 model) => view.Find(model);
+    public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
 
-    private OtherSliceHolder ToReleaseHolder(Holder holder, Hash256 model, int slice)
+    private OtherSliceHolder ToReleaseHolder(ModelSlicesOnNode holder, Hash256 model, int slice)
     {
         var known = view.Nodes.TryGetValue(holder.Node, out var node);
         var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
             && !holder.Away.Contains(slice)
-            && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model, slice));
+            && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice));
         var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
         return new OtherSliceHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
     }
 
     /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
-    public ImmutableArray<string> GetDomains(NodeView node)
+    public ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
     {
         if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
         if (!_domains.TryGetValue(node.Id, out var domains))

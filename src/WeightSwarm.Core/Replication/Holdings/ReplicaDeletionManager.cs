@@ -19,8 +19,8 @@ internal readonly record struct ReplicaDeletionConditions(
 
 /// <summary>
 /// The status of one deletion of a local replica, for display. <c>DueInMs</c> is the time until the current phase may
-/// end, and <c>StatusText</c> says what the deletion is waiting for. <c>Copies</c> is the number of known replicas on
-/// other nodes, and <c>Needed</c> the number required.
+/// end, and <c>StatusSummaryPrinter</c> says what the deletion is waiting for. <c>Copies</c> is the number of known
+/// replicas on other nodes, and <c>Needed</c> the number required.
 /// </summary>
 public sealed record ReplicaDeletionStatus(
     Hash256 Model, int Slice, SliceDeletionReason Reason, ReplicaDeletionPhase Phase, long DueInMs, int Copies,
@@ -223,7 +223,8 @@ internal sealed class ReplicaDeletionManager(
     {
         body.TicketMs = (ulong)release.Ticket.IssuedMs;
         body.Reason = SliceDeletionSelector.FormatReason(release.Reason);
-        publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(release.Model, release.Slice), body,
+        publisher.Publish(
+            RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(release.Model, release.Slice), body,
             timings.IntentTtlMs);
     }
 
@@ -231,7 +232,7 @@ internal sealed class ReplicaDeletionManager(
     {
         foreach (var (model, slice) in _staleIntents)
             if (GetTicketMs(model, slice) == 0)
-                publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(model, slice),
+                publisher.Publish(RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(model, slice),
                     new V1.ReleaseIntent { Cancelled = true }, timings.IntentTtlMs);
         _staleIntents.Clear();
     }

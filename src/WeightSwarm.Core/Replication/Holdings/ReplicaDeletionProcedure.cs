@@ -170,7 +170,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
         return ageMs < -timings.ClockSkewMs
             || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
             ? "the system clock jumped during the wait (it shows a wait of " +
-                $"{DurationText.FormatCompact(Math.Abs(ageMs))})"
+                $"{DurationFormatter.FormatCompact(Math.Abs(ageMs))})"
             : null;
     }
 

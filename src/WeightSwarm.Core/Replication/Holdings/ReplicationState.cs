@@ -47,7 +47,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         public Hash256 PublishedId { get; set; }
     }
 
-    private sealed record Fetch(PlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
+    private sealed record Fetch(
+        ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
     {
         public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
     }
@@ -231,8 +232,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         _nextPassMs = ReplicationPlanExpiry.GetNextPassMs(view, Plan, now);
         foreach (var step in Plan.Steps)
         {
-            if (step.Action == PlanAction.Take) Start(step, view.Policy.Timings, now);
-            else if (step.Action == PlanAction.Cancel) Cancel(step, view.Policy.Timings, now);
+            if (step.Action == ReplicationPlanAction.Take) Start(step, view.Policy.Timings, now);
+            else if (step.Action == ReplicationPlanAction.Cancel) Cancel(step, view.Policy.Timings, now);
         }
     }
 
@@ -341,7 +342,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         Origins = Origins,
     };
 
-    private void Start(PlanStep step, Timings timings, Instant now)
+    private void Start(ReplicationPlanStep step, Timings timings, Instant now)
     {
         if (_fetching.ContainsKey((step.Model, step.Slice))) return;
         var fetch = new Fetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
@@ -349,7 +350,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         outbox.Add(new CoreOutput.StartFetch(step.Model, step.Slice));
     }
 
-    private void Cancel(PlanStep step, Timings timings, Instant now)
+    private void Cancel(ReplicationPlanStep step, Timings timings, Instant now)
     {
         if (!_fetching.Remove((step.Model, step.Slice), out var fetch)) return;
         PublishClaim(fetch, cancelled: true, timings, now);
@@ -368,13 +369,14 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? SliceProgressMap.Empty : fetch.Parts).ToArray()),
         };
         var ttl = Math.Max(timings.GetAcquireDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
-        publisher.Publish(RecordKind.Claim, RecordBodies.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
+        publisher.Publish(
+            RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
             Math.Min(ttl, timings.LeaseTtlMs));
         return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
     }
 
     private void WithdrawClaim(Hash256 model, int slice, Timings timings) => publisher.Publish(
-        RecordKind.Claim, RecordBodies.CreateSliceSubject(model, slice), new V1.Claim { Cancelled = true },
+        RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(model, slice), new V1.Claim { Cancelled = true },
         Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
 
     private void PublishHolding(Hash256 model, Held held, Timings timings, Instant now)

@@ -119,11 +119,11 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
             }
     }
 
-    private static string? CheckEntrySettled(ModelView model, Timings timings, Instant now)
+    private static string? CheckEntrySettled(ModelReplicationSnapshot model, Timings timings, Instant now)
     {
         var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
         return now.UnixMs - model.ChangedMs < settle
-            ? $"its catalogue entry changed less than {DurationText.FormatCompact(settle)} ago" : null;
+            ? $"its catalogue entry changed less than {DurationFormatter.FormatCompact(settle)} ago" : null;
     }
 
     /// <summary>
@@ -132,7 +132,7 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
     /// start together, and each further node one step later.
     /// </summary>
     private long ComputeTrimDelayMs(
-        SwarmView view, ModelView model, int slice, ReplicaDeletionInputsReader reader, int surplus)
+        SwarmView view, ModelReplicationSnapshot model, int slice, ReplicaDeletionInputsReader reader, int surplus)
     {
         var key = RendezvousHashing.GetGroupKey(model.Entry, slice);
         var holders = model.Holders
@@ -147,7 +147,8 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
         return slot * view.Policy.Timings.ReleaseStepMs + random.NextBelow(view.Policy.Timings.ReleaseJitterMs);
     }
 
-    private static bool IsDuplicate(NodeView node, List<NodeView> holders, ReplicaDeletionInputsReader reader)
+    private static bool IsDuplicate(
+        NetworkMemberSnapshot node, List<NetworkMemberSnapshot> holders, ReplicaDeletionInputsReader reader)
     {
         var domains = reader.GetDomains(node);
         return !domains.IsEmpty &&

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 /// last result before it expires. <c>Own</c> is this node's last published result, or null.
 /// </summary>
 public sealed record OriginCheckTask(
-    ModelView Model, DownloadOriginLocation Place, DownloadOriginCheckResult? Own, bool IsCheck);
+    ModelReplicationSnapshot Model, DownloadOriginLocation Place, DownloadOriginCheckResult? Own, bool IsCheck);
 
 /// <summary>
 /// Schedules this node's checks that its models' download URLs still work. Nodes that store a model are ranked, and
@@ -64,7 +64,7 @@ public sealed class OriginCheckScheduler
         return new DownloadOriginCheckResult(state, detail, sinceMs, now.UnixMs);
     }
 
-    private static bool IsWatcher(SwarmView view, ModelView model)
+    private static bool IsWatcher(SwarmView view, ModelReplicationSnapshot model)
     {
         if (!model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty)) return false;
         var (id, watchers) = (model.Entry.ModelId, model.Origin.Watchers);
@@ -73,7 +73,8 @@ public sealed class OriginCheckScheduler
                 .CompareTo(DownloadOriginVerdict.ComputeScore(id, watchers[^1].Node)) <= 0;
     }
 
-    private long GetCheckDueMs(SwarmView view, ModelView model, DownloadOriginCheckResult? own, Instant now)
+    private long GetCheckDueMs(
+        SwarmView view, ModelReplicationSnapshot model, DownloadOriginCheckResult? own, Instant now)
     {
         var (id, timings) = (model.Entry.ModelId, view.Policy.Timings);
         var score = DownloadOriginVerdict.ComputeScore(id, view.Self);

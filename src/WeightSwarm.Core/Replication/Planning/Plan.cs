@@ -6,10 +6,10 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// <param name="ViewVersion">Version of the view from which the plan was made.</param>
 /// <param name="Epoch">The epoch of the scores.</param>
 /// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
-public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
+public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
 {
     /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
-    public ImmutableArray<FetchClaimCheck> ClaimChecks { get; init; } = [];
+    public ImmutableArray<FetchProgressCheck> ClaimChecks { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>
     public static Plan Empty { get; } = new(0, 0, []);

@@ -18,10 +18,10 @@ internal sealed class PlannerPass
     private readonly LocalPlannerInput _own;
     private readonly PlannerNodeTable _nodes;
     private readonly ReplicaPlacementRanker _candidates;
-    private readonly FetchClaimBudget _budget;
-    private readonly FetchClaimCheckSelector _claimChecks;
+    private readonly FetchAnnouncementBudget _budget;
+    private readonly FetchProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
-    private readonly List<PlanStep> _fetches = [], _keeps = [];
+    private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
@@ -32,8 +32,8 @@ internal sealed class PlannerPass
         _own = own;
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
-        _budget = new FetchClaimBudget(view.Policy, own);
-        _claimChecks = new FetchClaimCheckSelector(_nodes, _candidates);
+        _budget = new FetchAnnouncementBudget(view.Policy, own);
+        _claimChecks = new FetchProgressCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
     }
 
@@ -53,7 +53,7 @@ internal sealed class PlannerPass
         return new Plan(_view.Version, _view.Epoch, [.. steps]) { ClaimChecks = [.. _claimChecks.Found] };
     }
 
-    private void ScanModel(ModelView model)
+    private void ScanModel(ModelReplicationSnapshot model)
     {
         var tally = new ModelReplicaCounter(_nodes, model);
         var fetching = _own.Fetching.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
@@ -91,8 +91,9 @@ internal sealed class PlannerPass
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, tally, slice, _candidates.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(_nodes, tally, count, claim, _own);
-        var action = why is null ? PlanAction.Fetch : PlanAction.Cancel;
-        _fetches.Add(new PlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
+        var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
+        _fetches.Add(
+            new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done"));
         _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true), IsAddition(tally.Model));
     }
@@ -118,7 +119,8 @@ internal sealed class PlannerPass
         _allocation.Add(tally, slice, count, IsAddition(tally.Model));
     }
 
-    private bool IsAddition(ModelView model) => _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
+    private bool IsAddition(ModelReplicationSnapshot model) =>
+        _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
 
     private string? FindObstacle(Entry model, SliceReplicaTally count)
     {
@@ -136,10 +138,10 @@ internal sealed class PlannerPass
 
     private static string DescribeNoSource(long absenceMs) => absenceMs == long.MaxValue
         ? "no source: no holder has been seen recently"
-        : $"no source: no holder is online; one was last seen {DurationText.FormatCompact(absenceMs)} ago";
+        : $"no source: no holder is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
 
-    private static PlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count) => new(
-        PlanAction.Keep, model.ModelId, slice, Urgency.None, model.GetSliceBytes(slice), 0, 0,
+    private static ReplicationPlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count) => new(
+        ReplicationPlanAction.Keep, model.ModelId, slice, RepairUrgency.None, model.GetSliceBytes(slice), 0, 0,
         $"held; {Plural.Format(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
 
     /// <summary>Cancels fetches of models that were removed from the catalogue, except just after startup.</summary>
@@ -150,8 +152,9 @@ internal sealed class PlannerPass
         {
             if (_view.Models.Any(m => m.Entry.ModelId == model)) continue;
             foreach (var slice in slices.Slices)
-                _fetches.Add(new PlanStep(
-                    PlanAction.Cancel, model, slice, Urgency.None, 0, 0, 0, "no longer in the catalogue"));
+                _fetches.Add(new ReplicationPlanStep(
+                    ReplicationPlanAction.Cancel, model, slice, RepairUrgency.None, 0, 0, 0,
+                    "no longer in the catalogue"));
         }
     }
 }

@@ -19,7 +19,7 @@ internal static class ReplicationPlanExpiry
     public static long GetValidUntilMs(SwarmView view, Plan plan, Instant now)
     {
         foreach (var step in plan.Steps)
-            if (step.Action != PlanAction.Keep)
+            if (step.Action != ReplicationPlanAction.Keep)
                 return now.MonotonicMs;
         foreach (var model in view.Watched)
             if (IsTimeDependent(model))
@@ -45,7 +45,7 @@ internal static class ReplicationPlanExpiry
         var timings = view.Policy.Timings;
         var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
         foreach (var step in plan.Steps)
-            if (step.Action == PlanAction.Wait && step.Urgency <= Urgency.U1)
+            if (step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.U1)
                 next = Math.Min(next, Math.Max(step.DueInMs, soonest));
         foreach (var node in view.Nodes.Values)
             if (node.AbsentSinceMs + timings.RecentMs + 1 - now.MonotonicMs is > 0 and var inMs)
@@ -57,7 +57,7 @@ internal static class ReplicationPlanExpiry
     /// Whether time alone can change a model's plan: some slices are unavailable, or a node has announced a fetch and
     /// does not yet hold that slice.
     /// </summary>
-    private static bool IsTimeDependent(ModelView model)
+    private static bool IsTimeDependent(ModelReplicationSnapshot model)
     {
         foreach (var holder in model.Holders)
             if (!holder.Away.IsEmpty)
@@ -68,7 +68,7 @@ internal static class ReplicationPlanExpiry
         return false;
     }
 
-    private static bool Holds(ModelView model, SliceFetchClaim claim)
+    private static bool Holds(ModelReplicationSnapshot model, SliceFetchAnnouncement claim)
     {
         foreach (var holder in model.Holders)
             if (holder.Node == claim.Node)

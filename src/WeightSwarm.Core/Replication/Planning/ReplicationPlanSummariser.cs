@@ -9,7 +9,8 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// action, urgency and reason. <c>Bytes</c> is their total size on disk, and <c>DueInMs</c> their shortest wait.
 /// </summary>
 public sealed record PlannedSliceRange(
-    PlanAction Action, Hash256 Model, int First, int Last, Urgency Urgency, long Bytes, long DueInMs, string Reason);
+    ReplicationPlanAction Action, Hash256 Model, int First, int Last, RepairUrgency Urgency, long Bytes, long DueInMs,
+    string Reason);
 
 /// <summary>
 /// Condenses a replication plan for display, so that a thousand model slices waiting for the same reason take one line.
@@ -33,14 +34,14 @@ public static class ReplicationPlanSummariser
         return [.. ranges.OrderBy(r => r.Place).Select(r => r.Range)];
     }
 
-    private static PlannedSliceRange ToRange(PlanStep step) => new(
+    private static PlannedSliceRange ToRange(ReplicationPlanStep step) => new(
         step.Action, step.Model, step.Slice, step.Slice, step.Urgency, step.Bytes, step.DueInMs, step.Reason);
 
-    private static bool Continues(PlannedSliceRange range, PlanStep step) =>
+    private static bool Continues(PlannedSliceRange range, ReplicationPlanStep step) =>
         range.Model == step.Model && range.Last + 1 == step.Slice && range.Action == step.Action
         && range.Urgency == step.Urgency && range.Reason == step.Reason;
 
-    private static PlannedSliceRange Extend(PlannedSliceRange range, PlanStep step) => range with
+    private static PlannedSliceRange Extend(PlannedSliceRange range, ReplicationPlanStep step) => range with
     {
         Last = step.Slice,
         Bytes = range.Bytes + step.Bytes,

@@ -15,21 +15,22 @@ public static class CatalogueMigration
     public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
     {
         List<RecordDraft> drafts = [];
-        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodies.GetModel);
+        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodyCodec.GetModel);
         foreach (var model in models.Distinct())
             if (core.FindEntryRecord(model) is { } record)
                 drafts.Add(new RecordDraft(
-                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodies.ReadEntryDates(record)),
-                    RecordSet.CatalogueTtlMs));
+                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodyCodec.ReadEntryDates(record)),
+                    GossipRecordSet.CatalogueTtlMs));
         return drafts;
     }
 
     private static V1.Entry DraftBody(SwarmCore core, Hash256 model, CatalogueEntryDates dates)
     {
         if (core.View!.Find(model) is { } listed)
-            return RecordBodies.MapEntry(
+            return RecordBodyCodec.MapEntry(
                 listed.Entry, new CatalogueEntryDates(listed.AddedMs, dates.AddedSeq, listed.ChangedMs));
         var (entry, byFounder) = core.FindWithdrawal(model)!;
-        return byFounder ? RecordBodies.MapEntry(entry, dates) : RecordBodies.CreateInheritedWithdrawal(entry, dates);
+        return byFounder ? RecordBodyCodec.MapEntry(entry, dates)
+            : RecordBodyCodec.CreateInheritedWithdrawal(entry, dates);
     }
 }

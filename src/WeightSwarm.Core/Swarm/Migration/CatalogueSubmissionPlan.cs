@@ -38,7 +38,7 @@ public sealed class CatalogueSubmissionPlan
         var plan = new CatalogueSubmissionPlan();
         if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
         var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
-        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.GetModel);
+        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodyCodec.GetModel);
         var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
             .OrderBy(r => r.Seq).ToList();
         var budget = GetFreeBudget(core);
@@ -46,7 +46,7 @@ public sealed class CatalogueSubmissionPlan
         foreach (var offer in offers)
         {
             var (entry, model) = (offer.Entry, offer.Entry.ModelId);
-            var proposal = live.Find(r => RecordBodies.GetModel(r) == model);
+            var proposal = live.Find(r => RecordBodyCodec.GetModel(r) == model);
             if (IsDecided(core, offer)) plan._finished.Add(model);
             else if (!shared.Contains(model))
             {
@@ -56,7 +56,7 @@ public sealed class CatalogueSubmissionPlan
             else if (offer.RejectionReason is not null) continue;
             else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
             {
-                plan._refused.Add(offer with { RejectionReason = RecordBodies.ReadRefusal(refusal).Reason });
+                plan._refused.Add(offer with { RejectionReason = RecordBodyCodec.ReadRefusal(refusal).Reason });
                 // A renewal that crossed with the rejection makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
@@ -82,7 +82,7 @@ public sealed class CatalogueSubmissionPlan
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {
         var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
-            .ToLookup(RecordBodies.GetModel, r => r.IssuedMs);
+            .ToLookup(RecordBodyCodec.GetModel, r => r.IssuedMs);
         return [.. entries.Select(entry =>
             new PendingCatalogueSubmission(
                 entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
@@ -92,14 +92,14 @@ public sealed class CatalogueSubmissionPlan
     // any older open proposals are signed again first.
     private void ChooseProposals(List<PendingCatalogueSubmission> open, List<Record> live, long nowMs)
     {
-        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.GetModel));
+        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodyCodec.GetModel));
         var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
         var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
             .Take(CatalogueProposal.MaxPerProposer - announced.Count).ToList();
         var toDisplace = live.Count + added.Count - CatalogueProposal.MaxPerProposer;
         foreach (var record in live)
         {
-            var model = RecordBodies.GetModel(record);
+            var model = RecordBodyCodec.GetModel(record);
             if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
             {
                 if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
@@ -110,16 +110,17 @@ public sealed class CatalogueSubmissionPlan
     }
 
     private static bool IsOutdated(Record proposal, PendingCatalogueSubmission offer, long nowMs) =>
-        proposal.IssuedMs + proposal.TtlMs - nowMs < RecordSet.ProposalTtlMs / 2
+        proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2
         || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
-        || !RecordBodies.MapEntry(RecordBodies.MapProposal(proposal).Entry).Equals(RecordBodies.MapEntry(offer.Entry));
+        || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
+            .Equals(RecordBodyCodec.MapEntry(offer.Entry));
 
     private static bool MayCurate(SwarmCore core, Entry entry) =>
         core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
         && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
 
     private static bool IsRefusalForSelf(SwarmCore core, Record record) =>
-        record.Kind == RecordKind.Refusal && RecordBodies.GetProposer(record) == core.Self;
+        record.Kind == RecordKind.Refusal && RecordBodyCodec.GetProposer(record) == core.Self;
 
     private static long GetWithdrawnMs(SwarmCore core, Hash256 model) =>
         core.GetEntries(model).Where(e => !e.Entry.Active).Select(e => e.Dates.ChangedMs).DefaultIfEmpty().Max();

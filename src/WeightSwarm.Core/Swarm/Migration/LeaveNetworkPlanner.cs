@@ -27,7 +27,7 @@ public static class LeaveNetworkPlanner
         var open = core.Proposals.Where(p => p.Proposer == core.Self && p.RejectionReason is null)
             .Select(p => p.Entry.ModelId).ToList();
         return core.Records.Where(record => record.Author == core.Self)
-            .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodies.GetModel(record)))
+            .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodyCodec.GetModel(record)))
             .Select(record => DraftRetraction(record, leaseMs)).OfType<RecordDraft>();
     }
 
@@ -40,23 +40,24 @@ public static class LeaveNetworkPlanner
             RecordKind.Holding => new(kind, subject, new V1.Holding(), leaseMs),
             RecordKind.Claim => new(kind, subject, new V1.Claim { Cancelled = true }, record.TtlMs),
             RecordKind.Renewal => new(kind, subject, LeaseRenewalCodec.Write([]), leaseMs),
-            RecordKind.Node => new(kind, subject, DescribeLeaving(record), RecordSet.RetractionTtlMs),
+            RecordKind.Node => new(kind, subject, DescribeLeaving(record), GossipRecordSet.RetractionTtlMs),
             RecordKind.Proposal =>
-                new(kind, subject, V1.Proposal.Parser.ParseFrom(record.Body), RecordSet.RetractionTtlMs),
+                new(kind, subject, V1.Proposal.Parser.ParseFrom(record.Body), GossipRecordSet.RetractionTtlMs),
             _ => null,
         };
     }
 
     private static V1.Node DescribeLeaving(Record record)
     {
-        var node = RecordBodies.ReadNode(record).Clone();
+        var node = RecordBodyCodec.ReadNode(record).Clone();
         (node.Draining, node.DonatedBytes, node.FreeBytes) = (true, 0, 0);
         node.Endpoints.Clear();
         return node;
     }
 
-    private static bool IsHeldElsewhere(SwarmView view, ModelView model, int slice) => model.Holders.Any(holder =>
+    private static bool IsHeldElsewhere(SwarmView view, ModelReplicationSnapshot model, int slice) =>
+        model.Holders.Any(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Away.Contains(slice)
         && view.Nodes.TryGetValue(holder.Node, out var node) && node.AbsentSinceMs is null
-        && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+        && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

@@ -16,7 +16,7 @@ internal static class AddModelProgressStream
 
     /// <summary>Runs the operation that adds a model, and returns once the result is sent to the client.</summary>
     public static async Task RunAsync(
-        IServerStreamWriter<AddEvent> client, SwarmInbox inbox, DownloadJobManager jobs, Clock clock,
+        IServerStreamWriter<AddEvent> client, SwarmCoreWorkQueue inbox, DownloadJobManager jobs, Clock clock,
         AddModelOperation work, CancellationToken cancellation)
     {
         var phase = "scanning";

@@ -10,7 +10,7 @@ internal static class AddModelReplyMapper
     public static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;
-        var others = ModelSourcePeers.GetCompleteHolders(core, entry.ModelId).Count;
+        var others = ModelSourcePeerFinder.GetCompleteHolders(core, entry.ModelId).Count;
         var result = new AddResult
         {
             Model = ModelReplyMapper.Map(core, entry),

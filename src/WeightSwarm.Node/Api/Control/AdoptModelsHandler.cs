@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
 internal sealed class AdoptModelsHandler(
-    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy, SwarmInbox inbox,
-    DownloadJobManager jobs, Clock clock)
+    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy,
+    SwarmCoreWorkQueue inbox, DownloadJobManager jobs, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {

@@ -11,29 +11,29 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class AuditReplyMapper
 {
     /// <summary>Adds to a <c>show</c> reply the number of audited model slices on each node.</summary>
-    public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
+    public static void AddTo(ShowReply reply, SwarmCore core, ModelReplicationSnapshot model)
     {
         if (core.AuditFreshness is not { } freshness) return;
         foreach (var info in reply.Holders)
             if (model.Holders.FirstOrDefault(h => h.Node.ToString() == info.NodeId) is { } holder)
                 info.SlicesVerified = (uint)holder.Verified.Slices.Count(
-                    slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+                    slice => freshness.IsVerified(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
     /// <summary>Adds each replica's audit status to a <c>why</c> reply, with details for counted replicas.</summary>
-    public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
+    public static void AddTo(WhyReply reply, SwarmCore core, ModelReplicationSnapshot model)
     {
         if (core.AuditFreshness is not { } freshness) return;
         foreach (var slice in reply.Slices)
         {
             foreach (var copy in slice.Copies.Where(c => !c.Claim))
                 if (NodeId.TryParse(copy.NodeId, out var holder))
-                    AddEvidence(copy, core, freshness, new CopyKey(holder, model.Entry.ModelId, (int)slice.Slice));
+                    AddEvidence(copy, core, freshness, new ReplicaKey(holder, model.Entry.ModelId, (int)slice.Slice));
             slice.Verified = (uint)slice.Copies.Count(c => c.Counted && c.Verified);
         }
     }
 
-    private static void AddEvidence(WhyCopy copy, SwarmCore core, AuditFreshnessEvaluator freshness, CopyKey key)
+    private static void AddEvidence(WhyCopy copy, SwarmCore core, AuditFreshnessEvaluator freshness, ReplicaKey key)
     {
         var evidence = freshness.GetEvidence(key);
         copy.Verified = evidence <= ReplicaEvidence.Audited;

@@ -16,8 +16,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
 internal sealed class CatalogueSubmissionHandler(
-    NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica, SwarmInbox inbox,
-    NodeStore store, ReplicaTable table, Clock clock)
+    NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica,
+    SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable table, Clock clock)
 {
     /// <summary>Queues the selected models for submission, and lists them with the other eligible ones.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network curator</c> (who may add models), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CuratorCommandHandler(
-    SwarmInbox inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
+    SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
     CuratorService curators, ModelProposalService proposals, NodeStore store)
 {
     public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>

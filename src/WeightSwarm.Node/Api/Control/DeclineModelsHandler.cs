@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
-internal sealed class DeclineModelsHandler(SwarmInbox inbox, DeclineRuleService consent, NodeStore store)
+internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
         ListDeclinedAsync(
@@ -73,7 +73,7 @@ internal sealed class DeclineModelsHandler(SwarmInbox inbox, DeclineRuleService 
         return info;
     }
 
-    private static bool IsInPlace(Core.Cluster.Views.ModelView view, Core.Common.Identity.NodeId self) =>
+    private static bool IsInPlace(Core.Cluster.Views.ModelReplicationSnapshot view, Core.Common.Identity.NodeId self) =>
         view.Holders.Any(h => h.Node == self && h.InPlace);
 
     private static DeclinedHolding MapHolding(Core.Content.Models.Entry entry, SliceSet held, bool inPlace) => new()

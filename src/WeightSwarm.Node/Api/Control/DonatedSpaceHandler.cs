@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
 internal sealed class DonatedSpaceHandler(
-    SwarmInbox inbox, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
+    SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
     NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver, ReplicaStatePoller poller)
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -62,7 +62,7 @@ internal sealed class DonatedSpaceHandler(
 
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
-        if (network.Network is null) throw SwarmInbox.NoNetwork();
+        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
         var known = store.Drain.Get();
         if (request.Action == DrainAction.Start)
             network.SetDrain(

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class DownloadOriginMapper
 {
     /// <summary>Maps a model's availability at its download origin; null while that is unknown.</summary>
-    public static V1.OriginInfo? Map(ModelView model, Policy policy)
+    public static V1.OriginInfo? Map(ModelReplicationSnapshot model, Policy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;
         var host = DownloadOriginLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";

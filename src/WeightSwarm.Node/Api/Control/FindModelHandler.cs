@@ -12,7 +12,7 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
-internal sealed class FindModelHandler(SwarmInbox inbox, ManifestFileSearcher files, Clock clock)
+internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSearcher files, Clock clock)
 {
     private const string ByFile = "file";
 

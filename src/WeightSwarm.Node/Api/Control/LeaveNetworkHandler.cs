@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
-    NetworkMembershipService network, NetworkMembershipManager membership, SwarmInbox inbox, NodeStore store,
+    NetworkMembershipService network, NetworkMembershipManager membership, SwarmCoreWorkQueue inbox, NodeStore store,
     DownloadJobManager jobs)
 {
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
@@ -55,7 +55,7 @@ internal sealed class LeaveNetworkHandler(
                 $"{SentenceFormatter.JoinFirst(incomplete)}.";
         if (KnowsOthers(core) && !core.Peers.Any())
             yield return "No member is connected, so the network will keep counting this node's copies for up to "
-                + $"{DurationText.Format(view.Policy.Timings.LeaseTtlMs)}.";
+                + $"{DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }
 
     private IEnumerable<string> GetLocalWarnings()

@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    SwarmInbox inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library, IStoredModelSource held)
+    SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library,
+    IStoredModelSource held)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
@@ -28,9 +29,10 @@ internal sealed class LocateModelFilesHandler(
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",
-            $"this node has no part of {entry.Model}: `weightswarm restore {ShellText.Quote(entry.Model)} DIR` " +
+            $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
         var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
         reply.Files.AddRange((await library.GetFilesAsync(content, holders, cancellation)).Select(file =>

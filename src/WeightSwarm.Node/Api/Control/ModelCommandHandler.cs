@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c> for local files, <c>ls</c> and <c>show</c>.</summary>
 internal sealed class ModelCommandHandler(
-    SwarmInbox inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
+    SwarmCoreWorkQueue inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
     ScrubProgressTracker scrub, TorrentLinkBuilder links, DownloadJobManager jobs, CommitProofProvider proofs,
     NodeStore store, ReplicaTable table)
 {
@@ -60,7 +60,7 @@ internal sealed class ModelCommandHandler(
         inbox.QueryAsync(core =>
     {
         var unlisted = ModelLookup.ListUnlisted(core, store).ToList();
-        if (core is null && unlisted.Count == 0) throw SwarmInbox.NoNetwork();
+        if (core is null && unlisted.Count == 0) throw SwarmCoreWorkQueue.NoNetwork();
         var reply = new ListReply();
         reply.Models.AddRange((core?.View?.Models ?? []).Select(m => m.Entry).Concat(unlisted)
             .Select(entry => ModelReplyMapper.Describe(core, entry, table))
@@ -71,7 +71,8 @@ internal sealed class ModelCommandHandler(
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
         var (entry, reply) = await inbox.QueryAsync(core => ShowFromCore(core, request.Model), cancellation);
-        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         reply.Read = ScrubStatusMapper.Map(held, scrub, entry.ModelId);
         reply.ProofKept = entry.ProofHash is not null;

@@ -31,7 +31,7 @@ internal sealed class ModelDependencyMapper
         var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
         foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, "unwatched");
         foreach (var health in HealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
-            if (health.Risk != Risk.Lost || _states[health.Entry.Model] == "none")
+            if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == "none")
                 Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
     }
 
@@ -56,9 +56,9 @@ internal sealed class ModelDependencyMapper
 
     /// <summary>Ranks a revision by health: complete, then partial, then lost. Lower is better.</summary>
     private static int GetRank(ModelHealth health) =>
-        (int)health.Risk + (health.Risk == Risk.Lost ? 100 : IsPartial(health) ? 10 : 0);
+        (int)health.Risk + (health.Risk == ModelLossRisk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
     /// <summary>Whether the entry covers only some of a repository's files (its revision has a "+" suffix).</summary>
-    private static bool IsPartial(ModelHealth health) => health.Risk != Risk.Lost
+    private static bool IsPartial(ModelHealth health) => health.Risk != ModelLossRisk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
 }

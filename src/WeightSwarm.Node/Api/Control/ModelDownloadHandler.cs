@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, GitCommitCatalogueMatcher entries, GitCommitProofBackfiller proofs, LocalHttpPort web,
-    SwarmInbox inbox, Clock clock)
+    SwarmCoreWorkQueue inbox, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -120,7 +120,7 @@ internal sealed class ModelDownloadHandler(
             Existing = true,
             Preserved = true,
             Held = isHeld,
-            Holders = (uint)(ModelSourcePeers.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
+            Holders = (uint)(ModelSourcePeerFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
             Facts = ModelMetadataReplyMapper.Map(entry, []),
         };
         result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);

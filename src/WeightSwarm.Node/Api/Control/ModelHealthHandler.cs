@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
+    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
     DownloadJobManager jobs)
 {
     private const string Basis =
@@ -49,7 +49,8 @@ internal sealed class ModelHealthHandler(
         return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
             ControlExit.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
-                + $"tracked nor repaired; `weightswarm show {ShellText.Quote(name)}` shows what this node has of it");
+                + $"tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has of " +
+                $"it");
     }
 
     private HealthReply Read(
@@ -81,7 +82,8 @@ internal sealed class ModelHealthHandler(
             info.Origin = DownloadOriginMapper.Map(model, view.Policy);
             info.WantedByNobody = unwanted.Explain(model) ?? "";
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
-            if (health.Risk != Risk.Safe && info.WantedByNobody.Length == 0 && next.Estimate(model) is { } copy)
+            if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
+                && next.Estimate(model) is { } copy)
                 info.NextCopy = Map(copy, now);
             info.Needed.AddRange(needed.Map(model.Entry.Facts?.Related));
             if (loss is not null) info.LossWithinAYear = loss.Compute(model);
@@ -91,7 +93,7 @@ internal sealed class ModelHealthHandler(
         }
         return reply;
 
-        bool IsRequested(ModelView model) => only is null || model.Entry.ModelId == only;
+        bool IsRequested(ModelReplicationSnapshot model) => only is null || model.Entry.ModelId == only;
     }
 
     private static V1.ModelHealth Map(ModelHealth health) => new()

@@ -13,10 +13,10 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ModelLookup
 {
     /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
-    public static ImmutableArray<ModelView> GetModels(SwarmCore core) => core.View?.Models ?? [];
+    public static ImmutableArray<ModelReplicationSnapshot> GetModels(SwarmCore core) => core.View?.Models ?? [];
 
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
-    public static ModelView Find(SwarmCore? core, string name)
+    public static ModelReplicationSnapshot Find(SwarmCore? core, string name)
     {
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
         var found = ModelReferenceResolver.PreferCompleteCommits(ModelReferenceResolver.Find(name, entries));
@@ -50,7 +50,7 @@ internal static class ModelLookup
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
             entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
-                .Select(RecordBodies.GetModel).Distinct().Select(model => ModelCatalogueStatus.Find(core, model))
+                .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelCatalogueStatus.Find(core, model))
                 .Where(listing => listing.State == ModelCatalogueState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
         return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
@@ -77,9 +77,9 @@ internal static class ModelLookup
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
-    public static ImmutableArray<ModelView> RequireModels(SwarmCore? core)
+    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmCore? core)
     {
-        if (core is null) throw SwarmInbox.NoNetwork();
+        if (core is null) throw SwarmCoreWorkQueue.NoNetwork();
         if (core.Charter is not null) return GetModels(core);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",

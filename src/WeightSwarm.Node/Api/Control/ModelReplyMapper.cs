@@ -34,9 +34,9 @@ internal static class ModelReplyMapper
 
     public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
     {
-        Core.Content.Models.Extent.Commit => "commit",
-        Core.Content.Models.Extent.Selection => "selection",
-        Core.Content.Models.Extent.Unconfirmed => "unconfirmed",
+        Core.Content.Models.CommitCoverage.Commit => "commit",
+        Core.Content.Models.CommitCoverage.Selection => "selection",
+        Core.Content.Models.CommitCoverage.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
         _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
             ? "selection" : "",
@@ -82,7 +82,7 @@ internal static class ModelReplyMapper
         Sha256 = file.Sha256.ToString(),
     };
 
-    public static IEnumerable<HolderInfo> MapHolders(SwarmCore core, ModelView view, Instant now) =>
+    public static IEnumerable<HolderInfo> MapHolders(SwarmCore core, ModelReplicationSnapshot view, Instant now) =>
         view.Holders.Select(holder =>
     {
         var node = core.View!.Nodes.GetValueOrDefault(holder.Node);

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
 internal sealed class NetworkCommandHandler(
-    SwarmInbox inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
+    SwarmCoreWorkQueue inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
     NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers)
 {
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
@@ -114,7 +114,7 @@ internal sealed class NetworkCommandHandler(
         ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
     private static string DescribeTrimming(long settleMs) =>
-        $"Nodes wait at least {DurationText.Format(settleMs)} before deleting surplus copies, and keep two spares";
+        $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and keep two spares";
 
     private async Task<NetworkReply> GetEnteredReplyAsync(CancellationToken cancellation)
     {
@@ -125,7 +125,7 @@ internal sealed class NetworkCommandHandler(
 
     private async Task<NetworkReply> BuildReplyAsync(CancellationToken cancellation) => new()
     {
-        Network = await GetInfoAsync(cancellation) ?? throw SwarmInbox.NoNetwork(),
+        Network = await GetInfoAsync(cancellation) ?? throw SwarmCoreWorkQueue.NoNetwork(),
         Notes = { await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation) },
     };
 

@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
-internal sealed class NodeLabelHandler(SwarmInbox inbox, NodeStore store, NetworkMembershipService network)
+internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store, NetworkMembershipService network)
 {
     private const int MaxLabelLength = 64;
 
@@ -58,7 +58,7 @@ internal sealed class NodeLabelHandler(SwarmInbox inbox, NodeStore store, Networ
     private static string ReadCountry(string text)
     {
         var country = text.Trim().ToUpperInvariant();
-        return country.Length == 0 || RecordBodies.IsCountry(country) ? country
+        return country.Length == 0 || RecordBodyCodec.IsCountry(country) ? country
             : throw ControlException.Usage("bad-label", "--country takes a two-letter ISO 3166-1 code, such as DE");
     }
 

@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
-internal sealed class PlanCommandHandler(SwarmInbox inbox, Clock clock, DownloadOriginTracker origins)
+internal sealed class PlanCommandHandler(SwarmCoreWorkQueue inbox, Clock clock, DownloadOriginTracker origins)
 {
     public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core =>
@@ -65,7 +65,7 @@ internal sealed class PlanCommandHandler(SwarmInbox inbox, Clock clock, Download
             Bytes = (ulong)range.Bytes,
             Urgency = PlanExplanationMapper.Format(range.Urgency),
             Reason = range.Reason,
-            DueInMs = range.Action == PlanAction.Wait ? range.DueInMs : -1,
+            DueInMs = range.Action == ReplicationPlanAction.Wait ? range.DueInMs : -1,
         };
     }
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Builds the reply of the <c>why</c> command, which explains the planner's decisions about a model.</summary>
 internal static class PlanExplanationMapper
 {
-    public static WhySlice Map(SwarmCore core, ModelView view, int slice, Instant now)
+    public static WhySlice Map(SwarmCore core, ModelReplicationSnapshot view, int slice, Instant now)
     {
         var count = SliceReplicaCounter.Explain(view, slice, core.View!, now);
         var why = new WhySlice
@@ -42,23 +42,24 @@ internal static class PlanExplanationMapper
         return reason;
     }
 
-    public static string Format(PlanAction action) => action switch
+    public static string Format(ReplicationPlanAction action) => action switch
     {
-        PlanAction.Take => "take",
-        PlanAction.Fetch => "fetch",
-        PlanAction.Cancel => "cancel",
-        PlanAction.Wait => "wait",
-        PlanAction.Blocked => "blocked",
+        ReplicationPlanAction.Take => "take",
+        ReplicationPlanAction.Fetch => "fetch",
+        ReplicationPlanAction.Cancel => "cancel",
+        ReplicationPlanAction.Wait => "wait",
+        ReplicationPlanAction.Blocked => "blocked",
         _ => "keep",
     };
 
-    public static string Format(Urgency urgency) => urgency == Urgency.None ? "none" : $"U{(int)urgency}";
+    public static string Format(RepairUrgency urgency) => urgency == RepairUrgency.None ? "none" : $"U{(int)urgency}";
 
-    private static string DescribeNextStep(SwarmCore core, ModelView view, int slice, SliceReplicaCount count)
+    private static string DescribeNextStep(
+        SwarmCore core, ModelReplicationSnapshot view, int slice, SliceReplicaCount count)
     {
         var step = core.Plan.Steps.FirstOrDefault(s => s.Model == view.Entry.ModelId && s.Slice == slice);
         // A node that already holds the slice has nothing to do.
-        var hasNothingToDo = step?.Action == PlanAction.Keep || step?.Action == PlanAction.Blocked
+        var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep || step?.Action == ReplicationPlanAction.Blocked
             && core.Held.GetValueOrDefault(view.Entry.ModelId)?.Contains(slice) == true;
         if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan --what-if</c>: predicts what all planners would do in a hypothetical network.</summary>
-internal sealed class PlanWhatIfHandler(SwarmInbox inbox, Clock clock)
+internal sealed class PlanWhatIfHandler(SwarmCoreWorkQueue inbox, Clock clock)
 {
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
     {

@@ -23,7 +23,7 @@ internal static class ReplicaPlacementFailureNotes
         }
     }
 
-    public static void AddTo(SwarmCore core, ModelView model, WhyReply reply, Instant now)
+    public static void AddTo(SwarmCore core, ModelReplicationSnapshot model, WhyReply reply, Instant now)
     {
         if (core.View is not { } view) return;
         var unwanted = new UnplaceableSliceFinder(view, now);

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
-    SwarmInbox inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
+    SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
     ReplicaTable table)
 {
     private const int MaxGlobs = 1024;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>status</c> and <c>peers</c>.</summary>
 internal sealed class StatusHandler(
-    SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
+    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
     NetworkCommandHandler network,
     DonatedSpaceHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IStoredModelSource held,
     ScrubProgressTracker scrub, TransferStatusMapper transfers, NodeStore store, ReplicaTable table)

@@ -8,16 +8,16 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
-internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox, DownloadOriginTracker origins)
+internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmCoreWorkQueue inbox, DownloadOriginTracker origins)
 {
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
     /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
-    public async Task<TorrentSourceHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
+    public async Task<TorrentSourceHints> GetHintsAsync(ValidatedModelMetadata content, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
+            core => ModelSourcePeerFinder.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
         var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
         return new TorrentSourceHints
@@ -32,7 +32,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox
     /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
     /// the hash of the v1 torrent.
     /// </summary>
-    public static string BuildMagnetLink(ModelContent content, TorrentSourceHints hints, bool version1)
+    public static string BuildMagnetLink(ValidatedModelMetadata content, TorrentSourceHints hints, bool version1)
     {
         var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
             ? ComputeV1Hash(content.Metainfo)
@@ -54,7 +54,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox
     }
 
     /// <summary>Returns the model's origin URL as a web seed; null if it has none that this daemon would use.</summary>
-    private Uri? GetWebSeed(ModelContent content) =>
+    private Uri? GetWebSeed(ValidatedModelMetadata content) =>
         origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin
             && origins.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
 }

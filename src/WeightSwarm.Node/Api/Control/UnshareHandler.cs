@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class UnshareHandler(
-    SwarmInbox inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
+    SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
     DonationLedger ledger)
 {
     /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
@@ -102,9 +102,10 @@ internal sealed class UnshareHandler(
     /// <summary>
     /// Counts a model slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
     /// </summary>
-    private static int CountOtherCopies(SwarmView view, ModelView model, int slice) => model.Holders.Count(holder =>
+    private static int CountOtherCopies(SwarmView view, ModelReplicationSnapshot model, int slice) =>
+        model.Holders.Count(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice)
         && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)
         && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
-        && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+        && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

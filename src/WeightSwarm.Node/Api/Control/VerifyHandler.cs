@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
-    SwarmInbox inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
+    SwarmCoreWorkQueue inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
     DiskInspector inspector)
 {
     public async Task VerifyAsync(
@@ -31,7 +31,7 @@ internal sealed class VerifyHandler(
             throw new ControlException(
                 ControlExit.NotFound, "not-held",
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
-                $"{ShellText.Quote(request.Model)}` lists its holders");
+                $"{ShellQuoting.Quote(request.Model)}` lists its holders");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
         foreach (var model in models) result.Models.Add(await MapResultAsync(model, cancellation));
         foreach (var folder in unreadable)

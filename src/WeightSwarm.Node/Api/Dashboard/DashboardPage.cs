@@ -19,14 +19,14 @@ internal sealed record DashboardPage(string Title, Html Main)
         <meta name="viewport" content="width=device-width, initial-scale=1">
         <meta name="color-scheme" content="light dark">
         <title>{Title} · WeightSwarm</title>
-        <link rel="icon" href="{PageAssets.GetUrl("icon.svg")}" type="image/svg+xml">
-        <link rel="stylesheet" href="{PageAssets.GetUrl("page.css")}">
-        <script src="{PageAssets.GetUrl("page.js")}" defer></script>
+        <link rel="icon" href="{DashboardAssets.GetUrl("icon.svg")}" type="image/svg+xml">
+        <link rel="stylesheet" href="{DashboardAssets.GetUrl("page.css")}">
+        <script src="{DashboardAssets.GetUrl("page.js")}" defer></script>
         </head>
         <body>
         <a class="skip" href="#main">Skip to content</a>
         <header class="top">
-        <a class="brand" href="/"><img src="{PageAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
+        <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm</a>
         <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
             : Html.Of($"Read-only. Run {ShellCommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>

@@ -38,7 +38,7 @@ internal sealed class OverviewPage(
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
             {OverviewHeadlineSection.Render(node, models, change, now)}
             {(node.Network is null ? GettingStartedSection.Render(node.Donations, change) : Html.Of($"""
-                {HeldModelsSection.Render(models, node.Reads, now)}
+                {StoredModelsSection.Render(models, node.Reads, now)}
                 <div class="cards">
                 {DonatedSpaceSection.Render(node.Donations, change)}
                 {TransferActivitySection.Render(node, change, now)}

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmInbox inbox, ILogger<LanHttpServer> log)
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, ILogger<LanHttpServer> log)
     : IsolatedWebServer("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).

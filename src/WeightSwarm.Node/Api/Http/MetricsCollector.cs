@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
-    SwarmInbox inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica, ScrubProgressTracker scrub,
-    LatestDiagnostics diagnostics, WorkPauseGate gate, Clock clock)
+    SwarmCoreWorkQueue inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica,
+    ScrubProgressTracker scrub, LatestDiagnostics diagnostics, WorkPauseGate gate, Clock clock)
 {
     /// <summary>Returns all metrics in the text exposition format.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
@@ -57,7 +57,7 @@ internal sealed class MetricsCollector(
     private static void AddNetwork(PrometheusTextBuilder page, SwarmView view, Instant now)
     {
         var report = HealthReport.FromView(view, now);
-        page.Add(MetricDefinitions.Models, Enum.GetValues<Risk>()
+        page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
             .Select(risk => (new[] { HealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
         var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
         if (models.Count > 0) page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Checks that the daemon is responsive, not merely running.</summary>
-internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmInbox inbox)
+internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmCoreWorkQueue inbox)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 

@@ -24,7 +24,8 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 /// own key if the network's rules allow that key to add models.
 /// </summary>
 internal sealed class CatalogueKeySelector(
-    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
+    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmCoreWorkQueue inbox,
+    Clock clock)
 {
     /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
     public async Task<CatalogueSigningKey?> FindForModelAsync(string model, CancellationToken cancellation)
@@ -43,7 +44,7 @@ internal sealed class CatalogueKeySelector(
     /// <summary>Loads the founder's key. Throws <see cref="ControlException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()
     {
-        if (network.Network is not { } id) throw SwarmInbox.NoNetwork();
+        if (network.Network is not { } id) throw SwarmCoreWorkQueue.NoNetwork();
         if (!network.IsFounder) throw new ControlException(
             ControlExit.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +

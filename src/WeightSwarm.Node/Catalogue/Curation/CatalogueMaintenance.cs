@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
     NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,
-    SwarmInbox inbox,
+    SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
 {
     private sealed record Snapshot(NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)

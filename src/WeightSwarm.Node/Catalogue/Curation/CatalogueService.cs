@@ -10,7 +10,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
-internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inbox, Clock clock) : IDisposable
+internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQueue inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
@@ -25,7 +25,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
     public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
-            ? RecordBodies.MapEntry(entry, dates) : RecordBodies.MapEntry(entry),
+            ? RecordBodyCodec.MapEntry(entry, dates) : RecordBodyCodec.MapEntry(entry),
         cancellation);
 
     /// <summary>
@@ -39,7 +39,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
-        core => RecordBodies.MapCharter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
+        core => RecordBodyCodec.MapCharter(change(core.Charter ?? throw SwarmCoreWorkQueue.NoNetwork())), cancellation);
 
     /// <summary>
     /// Re-signs the network rules or a catalogue entry to extend the record's lease. Does nothing if the record has

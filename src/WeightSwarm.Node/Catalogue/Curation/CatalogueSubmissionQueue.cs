@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 internal sealed partial class CatalogueSubmissionQueue(
     NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, NodeKey own,
     NodeStore store,
-    SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
+    SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
     : BackgroundLoop(failure)
 {
     // At one round per second, this stays within the rate at which peers accept records.
@@ -83,15 +83,15 @@ internal sealed partial class CatalogueSubmissionQueue(
             using var key = await keys.FindForModelAsync(entry.Model, cancellation);
             if (key is not null) await catalogue.WriteAsync(key, entry, cancellation);
         }
-        foreach (var entry in plan.Propose) await ProposeAsync(entry, RecordSet.ProposalTtlMs, cancellation);
-        foreach (var entry in plan.Retract) await ProposeAsync(entry, RecordSet.RetractionTtlMs, cancellation);
+        foreach (var entry in plan.Propose) await ProposeAsync(entry, GossipRecordSet.ProposalTtlMs, cancellation);
+        foreach (var entry in plan.Retract) await ProposeAsync(entry, GossipRecordSet.RetractionTtlMs, cancellation);
         if (plan.Refused.Count > 0) store.Offers.Save(plan.Refused);
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
     }
 
     private Task ProposeAsync(Entry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
         new RecordSigner(own, network.Network!.Value, store.Sequence).Create(
-            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs, clock.Now),
+            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
         cancellation);
 
     [LoggerMessage(2470, LogLevel.Warning, "Could not submit queued models to the catalogue; will retry: {Problem}")]

@@ -18,7 +18,7 @@ internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped)
 /// new version of the network's rules (the charter).
 /// </summary>
 internal sealed class CuratorService(
-    CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
+    CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
     /// <summary>Adds a curator (a key allowed to add models) or changes its permissions.</summary>
     /// <param name="node">The node id, or a prefix of it.</param>
@@ -40,10 +40,10 @@ internal sealed class CuratorService(
     private static Charter AddTo(Charter charter, Curator curator)
     {
         var others = charter.Curators.Where(c => c.Key != curator.Key).ToList();
-        if (others.Count >= RecordBodies.MaxCurators)
+        if (others.Count >= RecordBodyCodec.MaxCurators)
             throw new ControlException(
                 ControlExit.Refused, "too-many-curators",
-                $"the network already has {others.Count} curators, and the limit is {RecordBodies.MaxCurators}: " +
+                $"the network already has {others.Count} curators, and the limit is {RecordBodyCodec.MaxCurators}: " +
                 "remove one with `weightswarm network curator remove NODE`");
         return charter with { Curators = [.. others, curator] };
     }
@@ -74,8 +74,8 @@ internal sealed class CuratorService(
         var (records, curation) = await inbox.QueryNetworkAsync(
             core => (core.ListRecords(curator.Key), core.Curation), cancellation);
         var (takenOver, dropped) = (0, 0);
-        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodies.IsMisnamed(r))
-            .Select(RecordBodies.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
+        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodyCodec.IsMisnamed(r))
+            .Select(RecordBodyCodec.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
             if (RemovedCuratorEntryPolicy.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
             {
@@ -107,11 +107,11 @@ internal sealed class CuratorService(
         var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
             ? core.View?.Find(kept.Entry.ModelId) : null;
         if (!kept.Entry.Active)
-            return shared is null ? RecordBodies.CreateInheritedWithdrawal(kept.Entry, kept.Dates) : null;
-        return RecordBodies.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
+            return shared is null ? RecordBodyCodec.CreateInheritedWithdrawal(kept.Entry, kept.Dates) : null;
+        return RecordBodyCodec.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
     }
 
-    private static Charter GetCharter(SwarmCore? core) => core?.Charter ?? throw SwarmInbox.NoNetwork();
+    private static Charter GetCharter(SwarmCore? core) => core?.Charter ?? throw SwarmCoreWorkQueue.NoNetwork();
 
     private static Curator FindCurator(Charter charter, string text)
     {

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <summary>Handles models that members propose to a curator (a key allowed to add models).</summary>
 internal sealed class ModelProposalService(
     CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
-    SwarmInbox inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
     /// <summary>
     /// Queues a proposal for a local model. The caller holds <see cref="NetworkMembershipService.LockAsync"/>.
@@ -74,8 +74,9 @@ internal sealed class ModelProposalService(
             // A rejection applies only to earlier proposals, so date it after the proposal regardless of clock skew.
             var at = now with { UnixMs = Math.Max(now.UnixMs, proposal.ProposedMs + 1) };
             await inbox.PublishAsync(key.Author.Create(
-                RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entry.ModelId, proposal.Proposer),
-                new V1.Refusal { Model = entry.Model, Reason = reason }, RecordSet.ProposalTtlMs, at), cancellation);
+                RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(entry.ModelId, proposal.Proposer),
+                new V1.Refusal { Model = entry.Model, Reason = reason }, GossipRecordSet.ProposalTtlMs, at),
+                cancellation);
         }
     }
 
@@ -84,7 +85,7 @@ internal sealed class ModelProposalService(
         var (found, near) = await inbox.QueryAsync(
             core =>
             {
-                var proposals = core?.Proposals ?? throw SwarmInbox.NoNetwork();
+                var proposals = core?.Proposals ?? throw SwarmCoreWorkQueue.NoNetwork();
                 List<Entry> entries = [.. proposals.Select(p => p.Entry)];
                 var matches = ModelReferenceResolver.Find(model, entries);
                 return (proposals.Where(p => matches.Contains(p.Entry)).ToList(),

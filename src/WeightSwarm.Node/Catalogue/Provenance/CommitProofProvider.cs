@@ -33,8 +33,8 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     /// <see cref="CommitFileCheck.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
     /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
-        ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath, bool isHashed,
-        CancellationToken cancellation)
+        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
+        bool isHashed, CancellationToken cancellation)
     {
         var nothing = new CommitComparisonResult(0, 0, "");
         if (content.Entry.ProofHash is null) return new CommitProofResult(null, nothing, "");
@@ -53,7 +53,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
 
     /// <summary>Obtains and verifies a commit proof from this node or a peer; null if none is valid.</summary>
     public async Task<VerifiedCommitProof?> GetAsync(
-        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         var entry = content.Entry;
         if (entry.ProofHash is not { } hash || FindRejection(entry) is not null) return null;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// if Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
-    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmInbox inbox,
+    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {
@@ -40,7 +40,8 @@ internal sealed class GitCommitProofPrefetcher(
     {
         try
         {
-            var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), stopping);
+            var holders = await inbox.QueryAsync(
+                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), stopping);
             if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
                 await proofs.GetAsync(content, holders, stopping);
         }

@@ -20,7 +20,8 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     /// Returns all revisions of the named model, newest first; empty if the name is unknown or ambiguous. The name may
     /// differ in case, or omit the organisation.
     /// </summary>
-    public static IReadOnlyList<CataloguedRevision> FindAll(string name, ImmutableArray<ModelView> catalogue)
+    public static IReadOnlyList<CataloguedRevision> FindAll(
+        string name, ImmutableArray<ModelReplicationSnapshot> catalogue)
     {
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
         if (named.Count == 0) named = [.. catalogue.Where(model => EqualsIgnoreCase(model.Entry.Model, name))];

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// replica: in complete model slices, within the donated space, and deleted when the network no longer needs it.
 /// </summary>
 internal sealed class OnDemandFetcher(
-    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmInbox inbox,
+    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
     DownloadOriginTracker origins, AwaitedModelTracker wants, Clock clock)
 {
     private const int PrioritisedPieces = 16;
@@ -116,7 +116,7 @@ internal sealed class OnDemandFetcher(
         var entry = file.Content.Entry;
         var (sourceless, isDeclined) = await inbox.QueryAsync(
             core => (
-                ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId),
+                ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId),
                 core?.Declines.FindMatchingRule(entry) is not null),
             cancellation);
         if (isDeclined)
@@ -127,7 +127,7 @@ internal sealed class OnDemandFetcher(
         if (slices.Exists(sourceless.Contains) && !origins.IsUsable(entry))
             throw ModelEndpointException.Unavailable(
                 $"{file.File.Path} of {entry.Model} is incomplete on this node, and no online node has the rest; see " +
-                $"`weightswarm why {ShellText.Quote(entry.Model)}`");
+                $"`weightswarm why {ShellQuoting.Quote(entry.Model)}`");
     }
 
     private void CheckSpace(ServedModelFile file, LocalReplica? replica, IEnumerable<int> slices)
@@ -147,6 +147,6 @@ internal sealed class OnDemandFetcher(
 
         ModelEndpointException CreateNoSpaceError(string reason) => new(
             StatusCodes.Status507InsufficientStorage, "",
-            $"{reason}; or fetch it into a folder with `weightswarm restore {ShellText.Quote(entry.Model)} DIR`");
+            $"{reason}; or fetch it into a folder with `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR`");
     }
 }

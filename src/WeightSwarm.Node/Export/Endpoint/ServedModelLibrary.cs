@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ServedModelLibrary(
-    SwarmInbox inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs)
+    SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs)
 {
     private const int MaxCached = 16;
 
@@ -23,7 +23,7 @@ internal sealed class ServedModelLibrary(
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
-    internal Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
+    internal Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
         inbox.QueryAsync(core => core?.View?.Models ?? [], cancellation);
 
     /// <summary>Returns a model's revisions, newest first; never empty.</summary>
@@ -49,7 +49,7 @@ internal sealed class ServedModelLibrary(
         foreach (var entry in named.Entries.OrderByDescending(entry => table.GetContent(entry.ModelId) is not null))
         {
             var holders = await inbox.QueryAsync(
-                core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
             var (content, problem) = table.FindShared(entry)?.Content is { } local
                 ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
             if (content is null) (isComplete, reason) = (false, problem);
@@ -58,7 +58,8 @@ internal sealed class ServedModelLibrary(
         }
         if (files.Count == 0)
             throw ModelEndpointException.Unavailable(
-                $"{named.Model}: {reason}; `weightswarm why {ShellText.Quote(named.Model)}` shows which nodes hold it");
+                $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
+                $"hold it");
         var served = new ServedModelRevision(named, files, isComplete);
         if (isComplete) AddToCache(served);
         return served;
@@ -69,7 +70,7 @@ internal sealed class ServedModelLibrary(
     /// necessary.
     /// </summary>
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
-        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         var proof = await TryGetProofAsync(content, holders, cancellation);
         return proof is null
@@ -79,7 +80,7 @@ internal sealed class ServedModelLibrary(
     }
 
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
-        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(_proofTimeout);

@@ -53,7 +53,7 @@ internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
         }
     }
 
-    private IEnumerable<PieceSourceFolder> FindSources(ModelContent content)
+    private IEnumerable<PieceSourceFolder> FindSources(ValidatedModelMetadata content)
     {
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
             yield return new PieceSourceFolder(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo));

@@ -55,7 +55,7 @@ internal sealed record RestoreOutcome(
 /// next attempt resumes. Intact files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
-    SwarmInbox inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
     BandwidthLimiter bandwidth,
     AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
     NatConnectBackRequester natHolders, IVolumeInspector volumes,
@@ -138,11 +138,11 @@ internal sealed class ModelRestorer(
     /// proof.
     /// </summary>
     private async Task<CommitProofResult?> CheckCommitProofAsync(
-        ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
+        ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
         var holders = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetHolders(core, content.Entry.ModelId), cancellation);
+            core => ModelSourcePeerFinder.GetHolders(core, content.Entry.ModelId), cancellation);
         var paths = files.Select(file => file.Path).ToHashSet();
         return await proofs.VerifyAsync(
             content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
@@ -150,7 +150,7 @@ internal sealed class ModelRestorer(
     }
 
     /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
-    private async Task<ModelContent> LocateAsync(
+    private async Task<ValidatedModelMetadata> LocateAsync(
         Entry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         report(new RestoreProgress("locating", 0, entry.Bytes, 0, 0, ""));
@@ -159,13 +159,14 @@ internal sealed class ModelRestorer(
         while (true)
         {
             var holders = await inbox.QueryAsync(
-                core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new ControlException(
                     ControlExit.Incomplete, "no-metainfo",
-                    $"{entry.Model}: {problem}; `weightswarm why {ShellText.Quote(entry.Model)}` shows which nodes " +
+                    $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
+                    $"nodes " +
                     $"hold it");
             await timer.WaitForNextTickAsync(cancellation);
         }
@@ -237,16 +238,16 @@ internal sealed class ModelRestorer(
     private ITorrentEngine CreateEngine() => engines.Create(TorrentEngineHost.CreateTemporaryOptions(options));
 
     /// <summary>Lists the peers to download from, including this daemon, which serves its data over loopback.</summary>
-    private async Task<RestoreSources> GetSourcesAsync(
+    private async Task<RestoreDownloadSources> GetSourcesAsync(
         RestoreFileSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
     {
         var model = selection.Content.Entry.ModelId;
         await natHolders.CallAsync(model, fetcher, cancellation);
         var (peers, underReplicated, held) = await inbox.QueryAsync(core => (
-            ModelSourcePeers.GetSourceAddresses(core, model), ModelSourcePeers.GetScarceSlices(core, model),
+            ModelSourcePeerFinder.GetSourceAddresses(core, model), ModelSourcePeerFinder.GetScarceSlices(core, model),
             core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
         var own = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
-        return new RestoreSources(
+        return new RestoreDownloadSources(
             [new IPEndPoint(own, engine.Engine.ListenPort), .. peers],
             selection.GetSlices().Any(slice => underReplicated.Contains(slice) && !held.Contains(slice)));
     }
@@ -255,11 +256,11 @@ internal sealed class ModelRestorer(
         Entry entry, string staging, TimeSpan timeout, RestoreDownloader fetch, CancellationToken cancellation)
     {
         var missing = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
+            core => ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
             ? $"every part has an online holder, but {DescribeStall(fetch)}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
-                $"(see `weightswarm why {ShellText.Quote(entry.Model)}`)";
+                $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
             ControlExit.Incomplete, "incomplete",

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// The BitTorrent peers from which a restore can download. <c>NeedsOrigin</c> is set if so few online nodes store some
 /// model slices that the model's original URL should be used too.
 /// </summary>
-internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
+internal sealed record RestoreDownloadSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 
 /// <summary>
 /// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
@@ -50,7 +50,7 @@ internal sealed class RestoreDownloader(
     /// </summary>
     /// <exception cref="ControlException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
+        Func<CancellationToken, Task<RestoreDownloadSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
@@ -62,7 +62,7 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RunRoundAsync(
-        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreDownloadSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         _isChecked = false;
@@ -87,7 +87,7 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task<RoundEnd> PollUntilDoneAsync(
-        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, StallDetector stall,
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreDownloadSources>> sources, StallDetector stall,
         CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
@@ -111,7 +111,7 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task ConnectAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, CancellationToken cancellation)
+        Func<CancellationToken, Task<RestoreDownloadSources>> sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
         _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;

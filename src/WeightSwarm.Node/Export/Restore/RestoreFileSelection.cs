@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// The files of a model to restore, as ascending indexes into the manifest and the .torrent. Files start on piece
 /// boundaries, so each piece belongs to one file.
 /// </summary>
-internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
+internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, ImmutableArray<int> Indexes)
 {
     public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
@@ -17,7 +17,7 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
     /// <exception cref="ControlException">No file matches.</exception>
-    public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
+    public static RestoreFileSelection Create(ValidatedModelMetadata content, ImmutableArray<FileGlob> globs)
     {
         var files = content.Manifest.Files;
         var chosen = Enumerable.Range(0, files.Length)
@@ -27,7 +27,7 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
         throw new ControlException(
             ControlExit.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists its files");
+            $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
     }
 
     public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// Detects when this node's timers or input queue run late, and tells its state machine, so that peers are not
 /// penalised for responses that this node was slow to read.
 /// </summary>
-internal sealed class EventLoopLagMonitor(Clock clock, SwarmInbox inbox)
+internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 

@@ -7,8 +7,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Routes the gossip frames that the node's state machine does not handle: requests for manifests and .torrents, audit
-/// challenges and responses, and the BitTorrent addresses of peers that store data this node is fetching.
+/// Routes the gossip frames that the protocol state machine does not handle: requests for manifests and .torrents,
+/// audit challenges and responses, and the BitTorrent addresses of peers that store data this node is fetching.
 /// </summary>
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, ProofChallengeExchange exchange,

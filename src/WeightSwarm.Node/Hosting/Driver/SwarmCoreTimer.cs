@@ -5,19 +5,19 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Posts a fixed input to the replication state machine's event loop at a requested time. The timer runs only while
+/// Posts a fixed input to the protocol state machine's event loop at a requested time. The timer runs only while
 /// something is due, so an idle node sleeps. Call <see cref="Set"/> only on the event loop's thread.
 /// </summary>
 internal sealed class SwarmCoreTimer : IAsyncDisposable
 {
     private readonly Clock _clock;
-    private readonly SwarmInbox _inbox;
+    private readonly SwarmCoreWorkQueue _inbox;
     private readonly CoreInput _due;
     private readonly ITimer _timer;
     private long _setMs = long.MaxValue;
     private int _isQueued;
 
-    public SwarmCoreTimer(Clock clock, SwarmInbox inbox, CoreInput due)
+    public SwarmCoreTimer(Clock clock, SwarmCoreWorkQueue inbox, CoreInput due)
     {
         (_clock, _inbox, _due) = (clock, inbox, due);
         _timer = clock.Time.CreateTimer(_ => OnFired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

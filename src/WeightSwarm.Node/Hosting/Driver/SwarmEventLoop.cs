@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// core.
 /// </summary>
 internal sealed class SwarmEventLoop(
-    Clock clock, SwarmInbox inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
+    Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
     ReplicaWorkQueue fetches,
     PreDeletionProofRequester releaseProofs, AuditChallengeSender audits, TimedStorageChallengeSender timed,
     FetchProgressChallengeSender progress, GossipAdmissionControl gate, BackgroundFailureHandler failure)
@@ -73,14 +73,15 @@ internal sealed class SwarmEventLoop(
         return core;
     }
 
-    private SwarmCore? Process(SwarmInbox.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
+    private SwarmCore? Process(
+        SwarmCoreWorkQueue.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
     {
         switch (work)
         {
-            case SwarmInbox.Input { Value: CoreInput.SessionOpened opened } when core is null:
+            case SwarmCoreWorkQueue.Input { Value: CoreInput.SessionOpened opened } when core is null:
                 sessions.Close(opened.Session, "this node belongs to no network");
                 break;
-            case SwarmInbox.Input input:
+            case SwarmCoreWorkQueue.Input input:
                 if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick)
                     (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
@@ -91,21 +92,21 @@ internal sealed class SwarmEventLoop(
                     && input.Value is CoreInput.SlicesHeld or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
-            case SwarmInbox.Marker marker:
+            case SwarmCoreWorkQueue.Marker marker:
                 marker.Reached();
                 break;
-            case SwarmInbox.Query question:
+            case SwarmCoreWorkQueue.Query question:
                 if (core is not null) outputs.AddRange(CatchUp(core));
                 var seen = core;
                 after.Add(() => question.Run(seen));
                 break;
-            case SwarmInbox.StartCore begin:
+            case SwarmCoreWorkQueue.StartCore begin:
                 _space = null;
                 inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
-            case SwarmInbox.StopCore end:
+            case SwarmCoreWorkQueue.StopCore end:
                 foreach (var record in core is null ? [] : end.LastRecords(core))
                     outputs.AddRange(core!.Handle(new CoreInput.Publish(record), clock.Now));
                 after.Add(end.Done.SetResult);
@@ -182,8 +183,8 @@ internal sealed class SwarmEventLoop(
     /// this node can rejoin after a long absence.
     /// </summary>
     private IEnumerable<KnownPeer> ToKnownPeers(Record node) =>
-        NodeRecordAddresses.GetGossip(RecordBodies.ReadNode(node))
-            .Concat(NodeRecordAddresses.GetIPv6Gossip(RecordBodies.ReadNode(node))).Take(1)
+        NodeRecordAddresses.GetGossip(RecordBodyCodec.ReadNode(node))
+            .Concat(NodeRecordAddresses.GetIPv6Gossip(RecordBodyCodec.ReadNode(node))).Take(1)
             .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
 
     private static StoredRecordKey GetRegister(Record record) =>

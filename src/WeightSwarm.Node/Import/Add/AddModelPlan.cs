@@ -25,7 +25,7 @@ internal sealed record AddModelPlan(
     /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
     /// the folder.
     /// </summary>
-    public Extent Extent { get; init; }
+    public CommitCoverage Extent { get; init; }
 
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>
     public string PartialName { get; init; } = "";
@@ -100,18 +100,18 @@ internal sealed record AddModelPlan(
     /// Chooses the model's revision, preferring one given by the user. A revision detected from the folder is used only
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
-    private static (string Revision, Extent Extent) ChooseRevision(
+    private static (string Revision, CommitCoverage Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan)
     {
-        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, Extent.Unknown);
-        if (request.Name.Length > 0) return (request.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
+        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, CommitCoverage.Unknown);
+        if (request.Name.Length > 0) return (request.Revision.Length > 0 ? source.Commit : "", CommitCoverage.Unknown);
         var commit = source.Commit.Length > 0
             ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
-        if (commit is null) return ("", Extent.Unknown);
+        if (commit is null) return ("", CommitCoverage.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
-            return (revision, revision == commit ? Extent.Commit : Extent.Selection);
-        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? Extent.Unconfirmed
-            : scan.HasAll(paths) ? Extent.Commit : Extent.Selection);
+            return (revision, revision == commit ? CommitCoverage.Commit : CommitCoverage.Selection);
+        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? CommitCoverage.Unconfirmed
+            : scan.HasAll(paths) ? CommitCoverage.Commit : CommitCoverage.Selection);
     }
 
     internal static string ParseLicence(string text)

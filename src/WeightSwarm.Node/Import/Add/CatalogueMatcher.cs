@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record CatalogueMatchCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
-internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelMetadataProvider contents)
+internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
@@ -41,7 +41,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
     {
         var named = candidates.Named;
-        foreach (var entry in candidates.Named.Where(entry => entry.Extent != Extent.Commit).Take(MaxCompared))
+        foreach (var entry in candidates.Named.Where(entry => entry.Extent != CommitCoverage.Commit).Take(MaxCompared))
         {
             if (await GetContentAsync(entry, cancellation) is not ({ } content, _)) continue;
             var sizes = content.Manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
@@ -103,11 +103,11 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
     /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from a node that stores the model.</summary>
-    public async Task<(ModelContent? Content, string Problem)> GetContentAsync(
+    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetContentAsync(
         Entry entry, CancellationToken cancellation)
     {
         IReadOnlyList<NodeId> holders =
-            await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+            await inbox.QueryAsync(core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         return await contents.GetAsync(entry, holders, cancellation);
     }
 

@@ -61,5 +61,5 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
         string code, ScannedFile file, string real, string problem, string remedy) =>
         new(ControlExit.Refused, code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
-            $"published: leave it out with --exclude {ShellText.Quote(file.Path)}, or {remedy}");
+            $"published: leave it out with --exclude {ShellQuoting.Quote(file.Path)}, or {remedy}");
 }

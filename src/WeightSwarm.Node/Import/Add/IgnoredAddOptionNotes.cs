@@ -21,7 +21,7 @@ internal static class IgnoredAddOptionNotes
                 $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
                 "entry. " +
                 "The founder or the entry's curator can run `weightswarm network set --model " +
-                $"{ShellText.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
+                $"{ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
         if (origin.Length > 0 && origin != existing.Origin)
             notes.Add(
                 $"the origin {origin} was not recorded: the model is already catalogued " +

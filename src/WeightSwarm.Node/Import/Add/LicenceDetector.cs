@@ -31,7 +31,7 @@ internal static class LicenceDetector
         {
             using var bytes = FileRangeReader.Open((path, stamp.Bytes));
             var parser = new GgufParser(Path.GetFileName(path), bytes.Length);
-            ChunkParserRunner.Run(bytes, parser, bytes.Length, cancellation);
+            StreamingParserRunner.Run(bytes, parser, bytes.Length, cancellation);
             return parser.Licence.Length == 0 ? null : LicenceNameParser.Parse(parser.Licence).Licence;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

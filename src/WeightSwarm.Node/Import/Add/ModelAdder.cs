@@ -42,7 +42,7 @@ internal sealed record AddModelRequest(
     /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
     /// If unknown, it is detected from the folder.
     /// </summary>
-    public Extent Extent { get; init; }
+    public CommitCoverage Extent { get; init; }
 
     /// <summary>
     /// Description of where a new model came from; empty means Hugging Face or a compatible server, under the model's
@@ -85,7 +85,7 @@ internal sealed record AddModelResult(
 /// matching catalogue entry or becomes a new one, which is only proposed if this node may not add models.
 /// </summary>
 internal sealed class ModelAdder(
-    NetworkMembershipService network, SwarmInbox inbox, NodeStore store, ReplicaWorkQueue replica,
+    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
     ModelMetadataProvider contents,
     DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
     ModelProposalService proposals, FilePublishPermissionCheck guard, Clock clock)
@@ -142,8 +142,8 @@ internal sealed class ModelAdder(
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
         // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
-        if (request.Extent != Extent.Unknown) return candidates with { Named = [] };
-        return plan.Extent == Extent.Unknown
+        if (request.Extent != CommitCoverage.Unknown) return candidates with { Named = [] };
+        return plan.Extent == CommitCoverage.Unknown
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
@@ -218,11 +218,11 @@ internal sealed class ModelAdder(
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var extent = request.Extent != Extent.Unknown ? request.Extent : add.Plan.Extent;
+        var extent = request.Extent != CommitCoverage.Unknown ? request.Extent : add.Plan.Extent;
         entry = entry with { Facts = facts.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
-        if (extent == Extent.Unconfirmed)
+        if (extent == CommitCoverage.Unconfirmed)
             notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
-                $"rest, run `weightswarm add {ShellText.Quote($"{entry.Model}@{entry.Revision}")}`");
+                $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
             if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
@@ -346,7 +346,7 @@ internal sealed class ModelAdder(
 
     private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
-        if (network.Network is null) throw SwarmInbox.NoNetwork();
+        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
         return await inbox.QueryAsync(core => core?.Charter, cancellation)
             ?? throw NetworkMembershipService.NoCharter();
     }
@@ -364,7 +364,7 @@ internal sealed class ModelAdder(
         await HoldAsync(content, request, root, model);
     }
 
-    private Task HoldAsync(ModelContent content, AddModelRequest request, string root, HashedModel model) =>
+    private Task HoldAsync(ValidatedModelMetadata content, AddModelRequest request, string root, HashedModel model) =>
         request.Donation is { } donation
             ? replica.IngestAsync(content, donation, root)
             : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
@@ -379,7 +379,7 @@ internal sealed class ModelAdder(
     {
         if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
         StoreMetadata(model);
-        await HoldAsync(new ModelContent(entry, model.Manifest, model.Metainfo), request, root, model);
+        await HoldAsync(new ValidatedModelMetadata(entry, model.Manifest, model.Metainfo), request, root, model);
         if (key is null) await proposals.ProposeAsync(entry, cancellation);
         else await catalogue.WriteAsync(key, entry, cancellation);
         await replica.ReconcileAsync();

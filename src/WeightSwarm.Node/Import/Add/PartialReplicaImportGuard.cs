@@ -24,7 +24,7 @@ internal static class PartialReplicaImportGuard
             throw new ControlException(
                 ControlExit.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
-                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Quote(donated))}");
+                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellQuoting.Quote(donated))}");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonatedFolderStructure.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));

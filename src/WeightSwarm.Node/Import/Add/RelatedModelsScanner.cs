@@ -25,7 +25,7 @@ internal static class RelatedModelsScanner
         {
             using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
             var header = new GgufParser(file.Path, file.Bytes);
-            ChunkParserRunner.Run(bytes, header, file.Bytes, CancellationToken.None);
+            StreamingParserRunner.Run(bytes, header, file.Bytes, CancellationToken.None);
             reader.Read(header);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 internal sealed class LocalModelCatalogueMatcher(
-    SwarmInbox inbox, NodeStore store, StateFolder state, ModelMetadataProvider contents, ManifestFileSearcher finder,
-    Clock clock)
+    SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state, ModelMetadataProvider contents,
+    ManifestFileSearcher finder, Clock clock)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.
     private const int MaxCompared = 8;
@@ -81,7 +81,7 @@ internal sealed class LocalModelCatalogueMatcher(
         CancellationToken timeoutToken, CancellationToken cancellation)
     {
         var same = FindSameCommit(model, catalogue)?.Entry;
-        if (same is { Extent: Extent.Commit } && model.IsCompleteCommit) return new Match(same);
+        if (same is { Extent: CommitCoverage.Commit } && model.IsCompleteCommit) return new Match(same);
         try
         {
             // Without a manifest no holder is reachable, and this may be the last copy.
@@ -121,7 +121,8 @@ internal sealed class LocalModelCatalogueMatcher(
     private async Task<LocallyAvailableModelFiles?> CompareAsync(
         Entry entry, DiscoveredModel model, CancellationToken cancellation)
     {
-        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var (content, _) = await contents.GetAsync(entry, holders, cancellation);
         return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
     }

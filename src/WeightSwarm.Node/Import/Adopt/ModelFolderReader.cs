@@ -29,7 +29,7 @@ internal static class ModelFolderReader
             {
                 Name = plan.Name?.ToString() ?? "",
                 Revision = plan.Revision,
-                IsCompleteCommit = plan.Extent == Extent.Commit,
+                IsCompleteCommit = plan.Extent == CommitCoverage.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
                 Files = ListFiles(plan.Scan, source.Commit),

@@ -33,7 +33,8 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
             throw new ControlException(
                 ControlExit.Incomplete, "less-than-a-slice",
                 $"the local files of {entry.Model} do not cover any of its {entry.Slices} parts, so they cannot be " +
-                $"shared: `weightswarm restore {ShellText.Quote(entry.Model)} {ShellText.Quote(path)}` downloads the " +
+                $"shared: `weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
+                $"downloads the " +
                 "rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(

@@ -29,7 +29,7 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(
-        Hub hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
+        HuggingFaceServer hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)

@@ -42,7 +42,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private readonly TorrentDownloader _torrents;
     private readonly DonationLedger _ledger;
     private readonly IdenticalFileFinder _identical;
-    private readonly SwarmInbox _inbox;
+    private readonly SwarmCoreWorkQueue _inbox;
     private readonly WorkPauseGate _gate;
     private readonly Clock _clock;
     private readonly ILogger _log;
@@ -50,7 +50,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     public DownloadJobManager(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins,
-        ModelAdder adder, SwarmInbox inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
+        ModelAdder adder, SwarmCoreWorkQueue inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
         WorkPauseGate gate,
         GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
         : base(failure)
@@ -231,7 +231,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
             entry => entry.Active && entry.Model == model && entry.Revision == revision);
-        return (known, known is not null && ModelSourcePeers.GetSlicesWithoutSource(core, known.ModelId).IsEmpty);
+        return (known, known is not null && ModelSourcePeerFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty);
     }
 
     private static DownloadJobWarning? GetWarning(DownloadJob job) =>

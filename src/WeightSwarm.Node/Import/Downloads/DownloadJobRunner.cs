@@ -67,7 +67,7 @@ internal sealed class DownloadJobRunner(
     {
         var (stored, name) = (job.Stored, job.Stored.ParseName());
         var model = folder.ReadModel() ?? throw CreateDownloadGoneError(stored, folder);
-        var filesUrl = new Hub(new Uri(stored.Hub + "/")).GetFilesUrl(stored.Model, model.Commit);
+        var filesUrl = new HuggingFaceServer(new Uri(stored.Hub + "/")).GetFilesUrl(stored.Model, model.Commit);
         var moved = Directory.Exists(folder.Files)
             ? null : FindMovedFolder(donation, name.GetTorrentName(stored.Revision));
         if (moved is null) folder.Prepare(model);
@@ -77,9 +77,10 @@ internal sealed class DownloadJobRunner(
             model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl)
         {
             Donation = donation.Id,
-            Extent = stored.Revision == model.Commit ? Extent.Commit : Extent.Selection,
+            Extent = stored.Revision == model.Commit ? CommitCoverage.Commit : CommitCoverage.Selection,
             FetchProof = async (commit, paths, ended) => await _commits.FetchAsync(
-                new Hub(new Uri(stored.Hub + "/")), stored.Model, job.HasToken ? await job.Token : "", commit, paths,
+                new HuggingFaceServer(new Uri(stored.Hub + "/")), stored.Model, job.HasToken
+                    ? await job.Token : "", commit, paths,
                 folder.Git, job.Progress.SetWaiting, ended),
         };
         var outcome = await AddAsync(job, request, cancellation);
@@ -183,7 +184,8 @@ internal sealed class DownloadJobRunner(
         var files = new DownloadOriginFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes),
             await GetTokenAsync(job, model.IsGated, cancellation));
-        using var http = HuggingFaceClient.CreateHttpClient(new Hub(new Uri(job.Stored.Hub + "/")), options);
+        using var http =
+            HuggingFaceClient.CreateHttpClient(new HuggingFaceServer(new Uri(job.Stored.Hub + "/")), options);
         var key = new ImportHashCacheKey(
             job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
             model.Files.Length > 1);

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// commit.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
-    SwarmInbox inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
 {
     /// <summary>Records in the plan the catalogue entry with all the planned files, and those lacking some.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
@@ -27,8 +27,8 @@ internal sealed class GitCommitCatalogueMatcher(
                     && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
                     && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
                 .Select(entry => (
-                    Entry: entry, Holders: ModelSourcePeers.GetHolders(core, entry.ModelId),
-                    IsAvailable: ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
+                    Entry: entry, Holders: ModelSourcePeerFinder.GetHolders(core, entry.ModelId),
+                    IsAvailable: ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
                 .OrderByDescending(found => found.IsAvailable).ToList(),
             cancellation);
         foreach (var (entry, holders, isAvailable) in entries)
@@ -55,14 +55,15 @@ internal sealed class GitCommitCatalogueMatcher(
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        foreach (var entry in plan.Partial) await RecordAsync(entry, Extent.Selection, cancellation);
-        if (plan is not { IsPreserved: true, Known: { Extent: Extent.Unknown or Extent.Unconfirmed } known })
+        foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCoverage.Selection, cancellation);
+        if (plan is not { IsPreserved: true,
+            Known: { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known })
             return plan;
-        var extent = plan.IsCompleteCommit ? Extent.Commit : Extent.Selection;
+        var extent = plan.IsCompleteCommit ? CommitCoverage.Commit : CommitCoverage.Selection;
         return plan with { Known = await RecordAsync(known, extent, cancellation) };
     }
 
-    private async Task<Entry> RecordAsync(Entry entry, Extent extent, CancellationToken cancellation)
+    private async Task<Entry> RecordAsync(Entry entry, CommitCoverage extent, CancellationToken cancellation)
     {
         if (entry.Extent == extent) return entry;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
@@ -80,8 +81,9 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // An entry already compared with the commit's file list can lack only small files that contained a secret.
-        var wasCompared = entry.Extent == Extent.Commit
-            || entry.Extent == Extent.Selection && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
+        var wasCompared = entry.Extent == CommitCoverage.Commit
+            || entry.Extent == CommitCoverage.Selection
+            && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
             : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes);

@@ -16,7 +16,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class GitCommitProofBackfiller(
     DaemonOptions options, DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
-    ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmInbox inbox, Clock clock)
+    ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmCoreWorkQueue inbox,
+    Clock clock)
 {
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
@@ -30,7 +31,8 @@ internal sealed class GitCommitProofBackfiller(
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
-        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         if (content is null) return CommitProofCreationResult.None(problem).Note;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;

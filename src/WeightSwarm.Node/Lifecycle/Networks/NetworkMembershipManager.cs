@@ -19,8 +19,8 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <see cref="ControlException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkMembershipManager(
-    NetworkMembershipService network, SwarmInbox inbox, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
-    DownloadJobManager jobs, ReplicaTable table, Clock clock)
+    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state,
+    ReplicaWorkQueue replica, DownloadJobManager jobs, ReplicaTable table, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -34,7 +34,8 @@ internal sealed class NetworkMembershipManager(
         var (policy, entries) = fromCurrent
             ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
         var charter = new RecordDraft(
-            RecordKind.Charter, default, RecordBodies.MapCharter(name, adjust(policy)), RecordSet.CatalogueTtlMs);
+            RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy)),
+            GossipRecordSet.CatalogueTtlMs);
         if (!fromCurrent && network.Network is { } current)
             throw CreateHasNetworkError(
                 current,
@@ -71,7 +72,7 @@ internal sealed class NetworkMembershipManager(
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        if (network.Network is null) throw SwarmInbox.NoNetwork();
+        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
         await SwitchAsync(new NetworkMembershipChange(Network: null), offer: null, cancellation);
     }
 

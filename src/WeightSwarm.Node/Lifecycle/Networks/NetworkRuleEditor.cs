@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 internal sealed class NetworkRuleEditor(
-    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox)
+    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>Signs a new charter (network rules) with the changed policy, and returns the old policy.</summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
@@ -32,8 +32,8 @@ internal sealed class NetworkRuleEditor(
     /// the model's previous state. <paramref name="find"/> runs on the protocol state machine's thread.
     /// </summary>
     /// <exception cref="ControlException">This node has no key with authority over the model.</exception>
-    public async Task<ModelView> SetCopiesAsync(
-        Func<SwarmCore, ModelView> find, int copies, CancellationToken cancellation)
+    public async Task<ModelReplicationSnapshot> SetCopiesAsync(
+        Func<SwarmCore, ModelReplicationSnapshot> find, int copies, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var model = await inbox.QueryNetworkAsync(find, cancellation);
@@ -46,7 +46,7 @@ internal sealed class NetworkRuleEditor(
         return model;
     }
 
-    private static Entry GetOwnEntry(SwarmCore core, ModelView model)
+    private static Entry GetOwnEntry(SwarmCore core, ModelReplicationSnapshot model)
     {
         var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
         if (own is not null && !model.IsFounderEntry) return own.Entry;

@@ -21,12 +21,12 @@ internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folde
     /// <summary>Reads a folder's unsigned catalogue entry, and the signed one in case that is damaged.</summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
-            .Select(bytes => RecordBodies.ParseEntry(bytes))
+            .Select(bytes => RecordBodyCodec.ParseEntry(bytes))
             .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
             .OfType<Entry>();
 
     /// <summary>Loads the first consistent entry, manifest and .torrent, or returns null and the reason.</summary>
-    public (ModelContent? Content, string Problem) Load()
+    public (ValidatedModelMetadata? Content, string Problem) Load()
     {
         var problem = "its recovery metadata is missing or unreadable";
         foreach (var entry in Entries)
@@ -82,7 +82,7 @@ internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folde
     {
         try
         {
-            return RecordBodies.ParseEntry(V1.Envelope.Parser.ParseFrom(bytes).Body.Span);
+            return RecordBodyCodec.ParseEntry(V1.Envelope.Parser.ParseFrom(bytes).Body.Span);
         }
         catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// that the daemon uses, so disks can be attached one after another.
 /// </summary>
 internal sealed class OfflineDiskRestorer(
-    ModelFoundOnDisks model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
+    ModelFoundOnDisks model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
     : IProgress<FileHashProgress>
 {
     public Entry Entry => content.Entry;
@@ -95,7 +95,7 @@ internal sealed class OfflineDiskRestorer(
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
             $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
-            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellText.Quote))}` lists what the disks hold");
+            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellQuoting.Quote))}` lists what the disks hold");
     }
 
     private void CheckOutsideSources(string target)

@@ -37,7 +37,7 @@ internal sealed class OrphanedDonatedFolderImporter(
                 warnings.Add(
                     $"this node serves {served.Entry.Model} from {served.Folders[0].Key.Folder}, so its parts in " +
                     $"{folder.Path} are kept but not served. To use them: `weightswarm restore " +
-                    $"{id.ToString()[..16]} DIR --from {ShellText.Quote(folder.Path)}`");
+                    $"{id.ToString()[..16]} DIR --from {ShellQuoting.Quote(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);
     }
 

@@ -22,9 +22,10 @@ internal static class RecoveryMetadataFiles
     /// Files whose input is null are omitted, so that an earlier version stays on the disk.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
-        ModelContent content, ModelDiskLayout files, byte[]? torrent, byte[]? proof, SignedCatalogueEntry? signed)
+        ValidatedModelMetadata content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,
+        SignedCatalogueEntry? signed)
     {
-        yield return (Entry, RecordBodies.MapEntry(content.Entry).ToByteArray());
+        yield return (Entry, RecordBodyCodec.MapEntry(content.Entry).ToByteArray());
         if (torrent is not null) yield return (Torrent, torrent);
         yield return (Manifest, content.Manifest.ToBytes().ToArray());
         yield return (Checksums, JoinLines(content.Manifest.Files.Select(FormatChecksum)));

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// opened, when the data behind its metadata changes, and once a day to detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
-    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox,
+    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure), IModelFolderObserver, IDiagnosticSource
 {
     private const long MaxIntervalMs = 5000;
@@ -29,13 +29,15 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder), Attempt> _attempts = new();
 
     /// <summary>The values whose change triggers a metadata update. <c>Epoch</c> rises with each daily check.</summary>
-    private sealed record Inputs(ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
+    private sealed record Inputs(
+        ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 
     private sealed record Outcome(long MissingBytes, string? Error);
 
     private sealed record Attempt(Inputs Inputs, Outcome Outcome, long AtMs);
 
-    public async Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
+    public async Task OnCreatedAsync(
+        ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
     {
         var signed = await inbox.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
         // The next pass retries and reports a failure.

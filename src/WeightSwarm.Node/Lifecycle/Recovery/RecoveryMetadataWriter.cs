@@ -17,7 +17,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
     /// <exception cref="IOException">The donation is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
-    public long Write(ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
+    public long Write(ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
     {
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status)
             throw new IOException("its donation is unavailable");
@@ -44,14 +44,14 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
     private IEnumerable<(string Name, byte[] Bytes)> Render(
-        ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed) =>
+        ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed) =>
             RecoveryMetadataFiles.Render(
         content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
         ReadTorrentUnlessCurrent(content, saveFolder),
         content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
 
     // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily.
-    private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
+    private byte[]? ReadTorrentUnlessCurrent(ValidatedModelMetadata content, string saveFolder)
     {
         var (entry, folder) =
             (content.Entry, DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name));

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 /// the owner submits the model again.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
-    NodeStore store, StateFolder state, SwarmInbox inbox, ReplicaWorkQueue replica, ILoggerFactory logs,
+    NodeStore store, StateFolder state, SwarmCoreWorkQueue inbox, ReplicaWorkQueue replica, ILoggerFactory logs,
     ILogger<CatalogueEntryRebuilder> log) : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)

@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports copies on other nodes that failed an audit.</summary>
-internal sealed class AuditDiagnostics(SwarmInbox inbox) : IDiagnosticSource
+internal sealed class AuditDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
@@ -18,7 +18,7 @@ internal sealed class AuditDiagnostics(SwarmInbox inbox) : IDiagnosticSource
     }
 
     /// <summary>Returns the replicas that failed this node's audits but are still advertised.</summary>
-    public static IReadOnlyList<CopyKey> GetFailedCopies(SwarmCore core, SwarmView view) =>
+    public static IReadOnlyList<ReplicaKey> GetFailedCopies(SwarmCore core, SwarmView view) =>
         [.. core.Audits.Failed.Keys.Where(copy => view.Models.Any(m => m.Entry.ModelId == copy.Model
             && m.Holders.Any(h => h.Node == copy.Holder && h.Verified.Contains(copy.Slice))))];
 }

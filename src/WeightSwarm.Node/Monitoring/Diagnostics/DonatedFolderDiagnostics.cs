@@ -40,7 +40,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             $"The donation {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
             "metadata, which is needed to restore its models without this node",
             needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
-                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Quote(path)}`");
+                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellQuoting.Quote(path)}`");
     }
 
     private static Diagnostic? CheckDonation(DonatedFolderStatus status, DonatedFolderFault fault)
@@ -75,6 +75,6 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             : new Diagnostic(
                 DiagnosticKinds.DiskFull, path, $"The donation {path} takes no new copies: its volume has " +
                 $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
-                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellText.Quote(path)}`");
+                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellQuoting.Quote(path)}`");
     }
 }

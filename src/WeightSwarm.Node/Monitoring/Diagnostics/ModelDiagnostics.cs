@@ -11,7 +11,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
-internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
+internal sealed class ModelDiagnostics(SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
@@ -29,7 +29,8 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
     private static Diagnostic? CheckAtRisk(SwarmView view, Instant now)
     {
         var endangered = HealthReport.FromView(view, now).Models
-            .Where(m => m is { Risk: Risk.Critical or Risk.Lost, Fetching: 0 } && m.Entry.Slices > 0).ToList();
+            .Where(m => m is { Risk: ModelLossRisk.Critical or ModelLossRisk.Lost, Fetching: 0 } && m.Entry.Slices > 0)
+            .ToList();
         if (endangered.Count == 0) return null;
         var models = view.Models.ToDictionary(model => model.Entry.ModelId);
         var (next, unwanted) = (new NextReplicaTimeEstimator(view, now), new UnplaceableSliceFinder(view, now));
@@ -42,12 +43,13 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         var text = stuck.Count > 1
             ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
                 SentenceFormatter.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
-            : risk == Risk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
+            : risk == ModelLossRisk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
             : $"{first.Model} is down to its last copy, and no node is making another";
         return new Diagnostic(
             DiagnosticKinds.ModelAtRisk, "", text,
-            risk == Risk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
-                ? $"Find out why: `weightswarm why {ShellText.Quote(first.Model)}`" : NetworkDiagnostics.InviteRemedy)
+            risk == ModelLossRisk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
+                ? $"Find out why: `weightswarm why {ShellQuoting.Quote(first.Model)}`"
+                : NetworkDiagnostics.InviteRemedy)
         {
             Items = [.. stuck.Select(m => m.Entry.Model)],
         };
@@ -63,7 +65,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         var incomplete = view.Models.Where(m => LacksFiles(m.Entry) && !complete.Contains(m.Entry.Model)
             && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry).ToList();
         if (incomplete.Count == 0) return null;
-        var (name, licence) = (ShellText.Quote(incomplete[0].Model), ShellText.Quote(incomplete[0].Licence));
+        var (name, licence) = (ShellQuoting.Quote(incomplete[0].Model), ShellQuoting.Quote(incomplete[0].Licence));
         return new Diagnostic(
             DiagnosticKinds.ModelIncomplete, "",
             $"{SentenceFormatter.JoinFirst([.. incomplete.Select(entry => entry.Model)])} " +

@@ -8,7 +8,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
-internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
+internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock)
+    : IDiagnosticSource
 {
     public const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports conditions that make this node's view of the network unreliable: a wrong clock, a duplicated key, overload
 /// or a mass outage.
 /// </summary>
-internal sealed class NodeSelfCheckDiagnostics(SwarmInbox inbox) : IDiagnosticSource
+internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
@@ -17,7 +17,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmInbox inbox) : IDiagnosticSo
         if (core.PeersAheadMs is not 0 and var ahead)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
-                $"The clock of this machine is {DurationText.Format(Math.Abs(ahead))} " +
+                $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
                 $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is " +
                 "corrected",
                 "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers " +
@@ -25,7 +25,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmInbox inbox) : IDiagnosticSo
         else if (core.ClockBehindStoreMs is not 0 and var behind)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
-                $"The clock of this machine is {DurationText.Format(behind)} behind the newest data that this " +
+                $"The clock of this machine is {DurationFormatter.Format(behind)} behind the newest data that this " +
                 "node has stored",
                 "Turn on time synchronisation: `sudo timedatectl set-ntp true`. If the clock is correct now, it was " +
                 "ahead earlier, and the node recovers automatically when it reaches a peer");

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(SwarmInbox inbox, GossipServer gossip, TorrentEngineHost engine)
+internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, GossipServer gossip, TorrentEngineHost engine)
     : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)

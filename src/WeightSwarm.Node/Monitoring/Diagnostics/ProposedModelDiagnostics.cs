@@ -6,7 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports models that other nodes have proposed and that this node's owner may accept.</summary>
-internal sealed class ProposedModelDiagnostics(SwarmInbox inbox, NetworkMembershipService network) : IDiagnosticSource
+internal sealed class ProposedModelDiagnostics(SwarmCoreWorkQueue inbox, NetworkMembershipService network)
+    : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
@@ -25,7 +26,8 @@ internal sealed class ProposedModelDiagnostics(SwarmInbox inbox, NetworkMembersh
                 DiagnosticKinds.ProposalsWait, "",
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 SentenceFormatter.JoinFirst(waiting),
-                $"`weightswarm proposals` lists them; `weightswarm proposals accept {ShellText.Quote(waiting[0])}` " +
+                $"`weightswarm proposals` lists them; `weightswarm proposals accept " +
+                $"{ShellQuoting.Quote(waiting[0])}` " +
                 "accepts the first")
             {
                 Items = waiting,

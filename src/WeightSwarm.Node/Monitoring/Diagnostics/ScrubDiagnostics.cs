@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
 internal sealed class ScrubDiagnostics(
-    IStoredModelSource held, ScrubProgressTracker scrub, SwarmInbox inbox, Clock clock)
+    IStoredModelSource held, ScrubProgressTracker scrub, SwarmCoreWorkQueue inbox, Clock clock)
     : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;

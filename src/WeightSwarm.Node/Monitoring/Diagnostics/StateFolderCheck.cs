@@ -25,7 +25,7 @@ public static class StateFolderCheck
                 DiagnosticKinds.DiskFull, folder,
                 $"The disk of the state folder {folder} has {ByteSize.Format(free)} " +
                 $"free, and the node's database needs {ByteSize.Format(NeededBytes)}",
-                $"Free some space there: `du -xh {ShellText.Quote(folder)} | sort -h | tail` lists the largest " +
+                $"Free some space there: `du -xh {ShellQuoting.Quote(folder)} | sort -h | tail` lists the largest " +
                 "folders");
         var owner = FileOwner.GetUserId(folder);
         var others = Directory.EnumerateFileSystemEntries(folder).Where(path => IsOwnedByOtherUser(path, owner))
@@ -36,14 +36,14 @@ public static class StateFolderCheck
                 $"The state folder {folder} contains files that belong to another " +
                 "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
                 $"{SentenceFormatter.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
-                $"Restore their ownership: `sudo chown -R --reference={ShellText.Quote(folder)} " +
-                $"{ShellText.Quote(folder)}`");
+                $"Restore their ownership: `sudo chown -R --reference={ShellQuoting.Quote(folder)} " +
+                $"{ShellQuoting.Quote(folder)}`");
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))
             if ((File.GetUnixFileMode(key) & GroupOrOtherAccess) != 0)
                 yield return new Diagnostic(
                     DiagnosticKinds.KeyReadable, key,
                     $"Other users of this machine can read the key {key} and use it to impersonate this node",
-                    $"Restrict access: `sudo chmod 600 {ShellText.Quote(key)}`");
+                    $"Restrict access: `sudo chmod 600 {ShellQuoting.Quote(key)}`");
     }
 
     /// <summary>

@@ -32,7 +32,7 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
             $"copies again before announcing them{progress}",
             "Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
             "donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file is " +
-            $"deleted, which happens automatically later, or now with `sudo rm {ShellText.Quote(damaged)}`")
+            $"deleted, which happens automatically later, or now with `sudo rm {ShellQuoting.Quote(damaged)}`")
         {
             SinceMs = rescue.AtMs,
         };

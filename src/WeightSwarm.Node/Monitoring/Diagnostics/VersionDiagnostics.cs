@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports version differences between the nodes of a network.</summary>
-internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
+internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);

@@ -18,7 +18,7 @@ internal static class NotificationCommandRunner
         const UnixFileMode run = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
         if (!File.Exists(program)) return $"the file {program} does not exist or is not visible to this node";
         if ((File.GetUnixFileMode(program) & run) == 0)
-            return $"{program} is not executable: `chmod +x {ShellText.Quote(program)}`";
+            return $"{program} is not executable: `chmod +x {ShellQuoting.Quote(program)}`";
         return File.Exists(Shells) && File.ReadLines(Shells).Contains(program)
             ? $"{program} is a shell and would run the message as commands: specify your own script" : null;
     }

@@ -19,14 +19,15 @@ internal sealed partial class NotificationLoop : BackgroundLoop
     private readonly NotificationSender _messenger;
     private readonly NotificationFailureTracker _deliveries;
     private readonly NodeStore _store;
-    private readonly SwarmInbox _inbox;
+    private readonly SwarmCoreWorkQueue _inbox;
     private readonly Clock _clock;
     private readonly ILogger<NotificationLoop> _log;
 
     public NotificationLoop(
         LatestDiagnostics latest, NotificationReceivers receivers, NotificationSender messenger,
         NotificationFailureTracker deliveries,
-        NodeStore store, SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, ILogger<NotificationLoop> log)
+        NodeStore store, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
+        ILogger<NotificationLoop> log)
         : base(failure)
     {
         (_receivers, _messenger, _deliveries, _store) = (receivers, messenger, deliveries, store);

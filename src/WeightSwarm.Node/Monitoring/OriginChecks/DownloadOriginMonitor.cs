@@ -17,8 +17,8 @@ namespace WeightSwarm.Node.Monitoring.OriginChecks;
 /// report per planning period, because that is the rate that every daemon version relays.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
-    SwarmInbox inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, DownloadUrlChecker web, LiveSettings settings,
-    WorkPauseGate gate,
+    SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, DownloadUrlChecker web,
+    LiveSettings settings, WorkPauseGate gate,
     Clock clock, BackgroundFailureHandler failure, ILogger<DownloadOriginMonitor> log) : BackgroundLoop(failure)
 {
     // A very slow server must not prevent the other reports from being renewed.
@@ -55,7 +55,7 @@ internal sealed partial class DownloadOriginMonitor(
     }
 
     private async Task<OriginProbeResult> ProbeAsync(
-        DownloadOriginLocation place, ModelContent content, Timings timings, CancellationToken stopping)
+        DownloadOriginLocation place, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
     {
         using var deadline = new CancellationTokenSource(
             TimeSpan.FromMilliseconds(MaxPeriodsPerProbe * timings.PlanMs), clock.Time);

@@ -13,7 +13,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
 {
     /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
     public async Task<OriginProbeResult> ProbeAsync(
-        HuggingFaceRevisionLocation place, ModelContent content, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, ValidatedModelMetadata content, CancellationToken cancellation)
     {
         try
         {
@@ -91,7 +91,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
     private async Task<HuggingFaceModel> ReadAsync(
         HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
     {
-        var target = new HuggingFaceModelReference(new Hub(place.Root), place.Model, revision);
+        var target = new HuggingFaceModelReference(new HuggingFaceServer(place.Root), place.Model, revision);
         using var client = new HuggingFaceClient(target, token: "", origins.Rule, () => origins.Timings, clock);
         return await new HuggingFaceModelReader(client, target, hasToken: false).ReadAsync(cancellation);
     }

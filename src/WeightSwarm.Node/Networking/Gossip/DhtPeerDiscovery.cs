@@ -9,11 +9,12 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
 /// Discovers other nodes of the network through the mainline DHT (BEP 5). Announces the gossip port under the SHA-1 of
-/// the network id, and passes addresses announced by others to the replication state machine. Anyone can announce
+/// the network id, and passes addresses announced by others to the protocol state machine. Anyone can announce
 /// anything, so an address is only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtPeerDiscovery(
-    DaemonOptions options, TorrentEngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,
+    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, GossipServer server,
+    ReachabilityTracker reach,
     Clock clock, BackgroundFailureHandler failure, ILogger<DhtPeerDiscovery> log) : BackgroundLoop(failure)
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;

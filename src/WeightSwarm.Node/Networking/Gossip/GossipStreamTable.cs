@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// and routes frames.
 /// </summary>
 internal sealed partial class GossipStreamTable(
-    SwarmInbox inbox, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
+    SwarmCoreWorkQueue inbox, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
 {
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
     private readonly CancellationTokenSource _stopping = new();

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// servers, once the ports are known.
 /// </summary>
 internal sealed class NetworkMembershipService(
-    DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
+    DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,
     GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate)
     : IHostedService, IDisposable
 {
@@ -98,7 +98,7 @@ internal sealed class NetworkMembershipService(
             core => core?.Nodes.Keys.OrderBy(n => n != core.Self)
                 .SelectMany(n => PeerAddresses.GetGossipAddresses(core, n)).ToList(),
                 cancellation);
-        if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
+        if (Network is not { } network || addresses is null) throw SwarmCoreWorkQueue.NoNetwork();
         if (!options.ListensOnAllAddresses) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
         return new NetworkInvite(network, [.. addresses.Distinct().Take(4)]);
     }

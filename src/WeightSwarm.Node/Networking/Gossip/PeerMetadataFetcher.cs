@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// complete content with the right hash.
 /// </summary>
 internal sealed class PeerMetadataFetcher(
-    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, SwarmInbox inbox)
+    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, SwarmCoreWorkQueue inbox)
 {
     private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(10), _sessionTimeout = TimeSpan.FromSeconds(5);
 

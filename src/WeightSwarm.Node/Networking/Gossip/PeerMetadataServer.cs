@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves those that the current
 /// network refers to, and passes incoming chunks to the tasks waiting for them.
 /// </summary>
-internal sealed class PeerMetadataServer(NodeStore store, SwarmInbox inbox)
+internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inbox)
 {
     /// <summary>Chunk size in bytes.</summary>
     public const int PartBytes = 128 * 1024;

@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkMembershipService network,
-    SwarmInbox inbox, ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<PortMapper> log)
+    SwarmCoreWorkQueue inbox, ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure,
+    ILogger<PortMapper> log)
     : BackgroundLoop(failure)
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;

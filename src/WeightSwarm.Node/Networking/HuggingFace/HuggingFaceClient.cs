@@ -44,7 +44,7 @@ internal sealed class HuggingFaceClient : IDisposable
     /// Creates the HTTP client for a model server and its redirect targets. A server chosen by the node's owner may be
     /// at any address the daemon can use; Hugging Face is restricted to public addresses.
     /// </summary>
-    public static OriginHttpClient CreateHttpClient(Hub hub, DaemonOptions options)
+    public static OriginHttpClient CreateHttpClient(HuggingFaceServer hub, DaemonOptions options)
     {
         var rule = GetAddressRule(hub, options);
         return new OriginHttpClient(() => rule);
@@ -54,12 +54,12 @@ internal sealed class HuggingFaceClient : IDisposable
     /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static Task<IPAddress[]> ResolveAddressesAsync(
-        Hub hub, DaemonOptions options, CancellationToken cancellation) =>
+        HuggingFaceServer hub, DaemonOptions options, CancellationToken cancellation) =>
         OriginHttpClient.ResolveAllowedAsync(hub.Root.DnsSafeHost, GetAddressRule(hub, options), cancellation);
 
-    private static OriginAddressPolicy GetAddressRule(Hub hub, DaemonOptions options)
+    private static OriginAddressPolicy GetAddressRule(HuggingFaceServer hub, DaemonOptions options)
     {
-        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != Hub.Public);
+        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != HuggingFaceServer.Public);
         return new OriginAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub);
     }
 

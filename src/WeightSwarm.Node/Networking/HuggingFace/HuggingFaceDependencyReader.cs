@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>Finds the other models that a Hugging Face model depends on, before its weights are downloaded.</summary>
-internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hub hub, Clock clock)
+internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, HuggingFaceServer hub, Clock clock)
 {
     // A user is waiting, and this information is optional.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);

@@ -41,7 +41,7 @@ internal static class HuggingFaceErrors
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
                 : ", set HF_TOKEN to a token for that site, specify the site with --hub " +
-                    $"{ShellText.Quote(target.Hub.ToString())}")
+                    $"{ShellQuoting.Quote(target.Hub.ToString())}")
             + ", and add it again");
 
     public static ControlException Disabled(HuggingFaceModelReference target) => new(

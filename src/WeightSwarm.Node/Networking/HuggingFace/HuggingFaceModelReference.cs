@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <param name="Hub">The hub to contact.</param>
 /// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
 /// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
-internal sealed record HuggingFaceModelReference(Hub Hub, string Model, string Revision)
+internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string Model, string Revision)
 {
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];
     private static readonly string[] _otherKinds = ["datasets", "spaces", "kernels", "buckets"];
@@ -40,7 +40,7 @@ internal sealed record HuggingFaceModelReference(Hub Hub, string Model, string R
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
             throw ControlException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
         var hub = hubOption.Length > 0 ? ParseHub(hubOption, "--hub")
-            : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? Hub.Public;
+            : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServer.Public;
         if (IsOwn(hub, ownPort))
             throw ControlException.Usage(
                 "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
@@ -53,7 +53,7 @@ internal sealed record HuggingFaceModelReference(Hub Hub, string Model, string R
         return new HuggingFaceModelReference(hub, address.Name, address.Revision)
         {
             Path = address.Path,
-            IsTrusted = hubOption.Length > 0 || hub == Hub.Public
+            IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServer.Public
             || Origin.Parse(endpoint, out _)?.Server == hub.Server,
         };
     }
@@ -70,29 +70,29 @@ internal sealed record HuggingFaceModelReference(Hub Hub, string Model, string R
         IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 
     /// <summary>Whether a model server is on this machine, judging by its URL alone, without a DNS lookup.</summary>
-    public static bool IsLoopback(Hub hub) => hub.Root.DnsSafeHost is var host
+    public static bool IsLoopback(HuggingFaceServer hub) => hub.Root.DnsSafeHost is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private static bool IsOwn(Hub hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
+    private static bool IsOwn(HuggingFaceServer hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
 
     // HF_ENDPOINT is also how tools are pointed at this daemon, which cannot fetch from itself.
-    private static Hub? FromEndpoint(string endpoint, int ownPort) =>
+    private static HuggingFaceServer? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
     /// <summary>Returns the server that hosts a model's web page URL; null if the text is not a URL.</summary>
-    private static Hub? FromPageUrl(string model) =>
+    private static HuggingFaceServer? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             ? _publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
-                ? Hub.Public : ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server")
+                ? HuggingFaceServer.Public : ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server")
             : null;
 
-    private static Hub ParseHub(string url, string source)
+    private static HuggingFaceServer ParseHub(string url, string source)
     {
         var origin = Origin.Parse(url, out var fault)
             ?? throw ControlException.Usage(
                 "bad-hub", $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
-        return new Hub(new Uri(origin.ToString()));
+        return new HuggingFaceServer(new Uri(origin.ToString()));
     }
 
     // Hubs may have their own rules; this check only ensures that the name is one or two URL segments.

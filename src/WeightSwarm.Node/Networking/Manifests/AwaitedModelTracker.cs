@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// Tracks the models that a caller is currently waiting for. In a very large network, a node learns who stores a model
 /// only after declaring an interest in that model.
 /// </summary>
-internal sealed class AwaitedModelTracker(SwarmInbox inbox)
+internal sealed class AwaitedModelTracker(SwarmCoreWorkQueue inbox)
 {
     private readonly Lock _lock = new();
     private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;

@@ -16,7 +16,7 @@ internal sealed record ManifestSearchResult(
 /// others from peers and keeps them.
 /// </summary>
 internal sealed class ManifestFileSearcher(
-    SwarmInbox inbox, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
+    SwarmCoreWorkQueue inbox, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
 {
     private const int MaxConcurrentFetches = 4;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
@@ -55,7 +55,8 @@ internal sealed class ManifestFileSearcher(
         {
             await Parallel.ForEachAsync(entries, options, async (entry, token) =>
             {
-                var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), token);
+                var holders = await inbox.QueryAsync(
+                    core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), token);
                 var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
                 if (list is null) return;
                 Interlocked.Increment(ref read);

@@ -44,7 +44,7 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
                     : ModelCatalogueState.WithdrawnByCurator, entry, isPrivate);
         return core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
             ? new ModelCatalogueStatus(
-                ModelCatalogueState.Proposed, RecordBodies.MapProposal(proposal).Entry, isPrivate)
+                ModelCatalogueState.Proposed, RecordBodyCodec.MapProposal(proposal).Entry, isPrivate)
             : default;
     }
 
@@ -56,7 +56,8 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
 }
 
 /// <summary>Looks up models' status in the network, from any thread but the protocol state machine's.</summary>
-internal sealed class ModelCatalogueStatusLookup(SwarmInbox inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
+internal sealed class ModelCatalogueStatusLookup(
+    SwarmCoreWorkQueue inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
 {
     public Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>
         inbox.QueryAsync(core => find(core, model), cancellation);

@@ -39,7 +39,7 @@ internal sealed class ModelDiskLayout
     public int SlicePieces { get; }
 
     /// <summary>Creates a model's disk layout, with files either stored whole or split per model slice.</summary>
-    public static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
+    public static ModelDiskLayout Create(ValidatedModelMetadata content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class ModelDiskLayout
     /// the slice size has changed.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
-    public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder) =>
+    public static ModelDiskLayout Open(ValidatedModelMetadata content, bool perSlice, string saveFolder) =>
         perSlice && ReadCut(saveFolder) is { } pieces
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);

@@ -10,7 +10,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
-internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
+internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipStreamTable sessions, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
     private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
@@ -26,7 +26,8 @@ internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTabl
     public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
         var behindNat = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n)).ToList(),
+            core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n))
+                .ToList(),
             cancellation);
         foreach (var holder in behindNat.Where(holder => IsDue(holder, model, engine.ListenPort)))
             sessions.SendTo(holder, stream => new Frame

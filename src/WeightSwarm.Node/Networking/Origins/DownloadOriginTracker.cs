@@ -89,16 +89,16 @@ internal sealed class DownloadOriginTracker : IDisposable
         var now = _clock.Now.MonotonicMs;
         if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
             && model.Health.GetRemainingBackoffMs(now) > 0)
-            return $"not used for {DurationText.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
+            return $"not used for {DurationFormatter.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
                 $"{model.Health.Diagnostic?.Detail}";
         if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
-            return $"not used for {DurationText.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
+            return $"not used for {DurationFormatter.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
                 $"{server.Health.Diagnostic?.Detail}";
         return "available: used as a source while too few holders are online; never counts as a copy";
     }
 
     /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
-    internal string? IssueToken(ModelContent content)
+    internal string? IssueToken(ValidatedModelMetadata content)
     {
         if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
             return null;
@@ -131,7 +131,7 @@ internal sealed class DownloadOriginTracker : IDisposable
         var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
         return wait > 0 && model.Health.Diagnostic is { } diagnostic
             ? new DownloadOriginWarning(model.Origin.ToString(),
-                $"{model.Name}: its origin {model.Origin} is not used for {DurationText.FormatCompact(wait)}: " +
+                $"{model.Name}: its origin {model.Origin} is not used for {DurationFormatter.FormatCompact(wait)}: " +
                 $"{diagnostic.Detail}")
             : null;
     }

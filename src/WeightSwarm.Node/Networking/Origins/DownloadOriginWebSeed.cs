@@ -13,7 +13,8 @@ internal sealed class DownloadOriginWebSeed(
     private string? _token;
 
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
-    public async Task UpdateAsync(string key, ModelContent content, bool wanted, CancellationToken cancellation)
+    public async Task UpdateAsync(
+        string key, ValidatedModelMetadata content, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && origins.IsUsable(content.Entry);
         if (wanted == (_token is not null)) return;

@@ -5,7 +5,8 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The state of one model at its download origin: file URLs and circuit breaker. Thread-safe.</summary>
-internal sealed class ModelDownloadOriginState(ModelContent content, Origin origin, DownloadOriginThrottle server)
+internal sealed class ModelDownloadOriginState(
+    ValidatedModelMetadata content, Origin origin, DownloadOriginThrottle server)
 {
     private const int MaxVerifiers = 16;
 

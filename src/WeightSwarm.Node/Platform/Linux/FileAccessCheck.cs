@@ -41,11 +41,11 @@ internal static class FileAccessCheck
         if (FindClosedParent(folder) is { } parent) return SuggestEntering(parent);
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
-        var chown = $"sudo chown -R {user} {ShellText.Quote(folder)}";
+        var chown = $"sudo chown -R {user} {ShellQuoting.Quote(folder)}";
         // Write permission is added to folders only, because exported files are read-only on purpose.
         return HasOwnerPermissions(path) ? $"make the daemon's user its owner: `{chown}`"
-            : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellText.Quote(folder)} && " +
-                $"sudo find {ShellText.Quote(folder)} '(' -type d -o -links 1 ')' -exec chmod u+w {{}} +`";
+            : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellQuoting.Quote(folder)} && " +
+                $"sudo find {ShellQuoting.Quote(folder)} '(' -type d -o -links 1 ')' -exec chmod u+w {{}} +`";
     }
 
     /// <summary>
@@ -54,10 +54,10 @@ internal static class FileAccessCheck
     /// </summary>
     public static string SuggestReadAccess(IReadOnlyList<string> files) => FindClosedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
-        : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellText.Quote))}`";
+        : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
 
     private static string SuggestEntering(string folder) =>
-        $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellText.Quote(folder)}`";
+        $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellQuoting.Quote(folder)}`";
 
     private static bool IsDenied(string path, int mode) =>
         Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());

@@ -40,10 +40,10 @@ public sealed class ServiceSandbox
     {
         if (IsHidden(path))
             return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
-                $"weightswarm service install --read {ShellText.Quote(path)}` and try again";
+                $"weightswarm service install --read {ShellQuoting.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
         return $"the service's user may not read '{path}': grant access with `sudo chmod -R o+rX " +
-            $"{ShellText.Quote(path)}`, and with `chmod o+x` on any restricted parent folders";
+            $"{ShellQuoting.Quote(path)}`, and with `chmod o+x` on any restricted parent folders";
     }
 
     /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>
@@ -55,7 +55,7 @@ public sealed class ServiceSandbox
         var problem = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
             $"the service may not write to '{path}'";
         var own = FindServiceFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
-        return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellText.Quote(path)}`, which " +
+        return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`, which " +
             "creates " +
             "a folder it can write to and prints its path";
     }

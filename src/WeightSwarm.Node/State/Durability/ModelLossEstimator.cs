@@ -19,7 +19,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
     /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if any part has no replica.</summary>
-    public double Compute(ModelView model)
+    public double Compute(ModelReplicationSnapshot model)
     {
         var target = model.GetTarget(view.Policy);
         var groups = CountGroupReplicas(model);
@@ -33,7 +33,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     }
 
     /// <summary>Returns the lowest replica count in each group of model slices that are placed together.</summary>
-    private int[] CountGroupReplicas(ModelView model)
+    private int[] CountGroupReplicas(ModelReplicationSnapshot model)
     {
         var size = RendezvousHashing.GetGroupSize(model.Entry);
         var groups = new int[(model.Entry.Slices + size - 1) / size];

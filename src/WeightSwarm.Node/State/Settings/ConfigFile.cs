@@ -73,7 +73,7 @@ internal sealed class ConfigFile
         }
         // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.
         var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
-            ? line.Replace(TomlErrorText.ReplacementChar, '?') : line).ToArray();
+            ? line.Replace(TomlErrorExplainer.ReplacementChar, '?') : line).ToArray();
         var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
         foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
         {
@@ -81,8 +81,8 @@ internal sealed class ConfigFile
             // causes an error on the next line.
             var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
             var isNew = _badLines.Add(line + 1);
-            if (isNew && !(_badLines.Contains(line) && TomlErrorText.IsOpenSection(lines[line - 1])))
-                AddFault(line + 1, lines[line].Trim(), TomlErrorText.Explain(lines[line], message.Message));
+            if (isNew && !(_badLines.Contains(line) && TomlErrorExplainer.IsOpenSection(lines[line - 1])))
+                AddFault(line + 1, lines[line].Trim(), TomlErrorExplainer.Explain(lines[line], message.Message));
         }
         foreach (var pair in document.KeyValues) AddEntries("", -1, pair);
         var counts = new Dictionary<string, int>(StringComparer.Ordinal);

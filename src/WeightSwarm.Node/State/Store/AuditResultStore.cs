@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Fault">A description of the failure.</param>
 /// <param name="Challenge">The Challenge message as sent.</param>
 /// <param name="Answer">The Answer message as received, signed by the holder.</param>
-internal sealed record FailedAuditEvidence(CopyKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
+internal sealed record FailedAuditEvidence(ReplicaKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
 
 /// <summary>Persists the results of the audits that this node runs on peers' replicas. Thread-safe.</summary>
 internal sealed class AuditResultStore
@@ -21,11 +21,12 @@ internal sealed class AuditResultStore
 
     internal AuditResultStore(Database database) => _database = database;
 
-    public IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Load() => _database.Read(session => session.Query(
+    public IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Load() =>
+        _database.Read(session => session.Query(
         "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
         row => KeyValuePair.Create(
-            new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)), new ReplicaAuditHistory
+            new ReplicaKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)), new ReplicaAuditHistory
             {
                 PassedMs = row.GetInt64(3),
                 FailedMs = row.GetInt64(4),
@@ -73,7 +74,7 @@ internal sealed class AuditResultStore
             "(SELECT rowid FROM audit_evidence ORDER BY at_ms DESC, rowid DESC LIMIT $most)", ("$most", MaxEvidence));
     });
 
-    private static (string Name, object? Value)[] ToParameters(CopyKey copy, ReplicaAuditHistory audits) =>
+    private static (string Name, object? Value)[] ToParameters(ReplicaKey copy, ReplicaAuditHistory audits) =>
     [
         .. ToKeyParameters(copy), ("$passed", audits.PassedMs), ("$failed", audits.FailedMs), ("$fault", audits.Fault),
         ("$denied", audits.DeniedMs), ("$denied_start", audits.DeniedStartMs), ("$restart", audits.RestartMs),
@@ -81,6 +82,6 @@ internal sealed class AuditResultStore
         ("$unclear", audits.Unknown), ("$offline", audits.Offline),
     ];
 
-    private static (string Name, object? Value)[] ToKeyParameters(CopyKey copy) =>
+    private static (string Name, object? Value)[] ToKeyParameters(ReplicaKey copy) =>
         [("$holder", copy.Holder.Hash.ToArray()), ("$model", copy.Model.ToArray()), ("$slice", copy.Slice)];
 }

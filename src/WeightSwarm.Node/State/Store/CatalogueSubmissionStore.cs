@@ -33,7 +33,7 @@ internal sealed class CatalogueSubmissionStore
     [
         .. _database.Read(session => session.Query(
             "SELECT entry, offered_ms, overrides_ms, refusal FROM offer ORDER BY position",
-            row => RecordBodies.ParseEntry(row.ReadBytes(0)) is { } entry
+            row => RecordBodyCodec.ParseEntry(row.ReadBytes(0)) is { } entry
                 ? new PendingCatalogueSubmission(
                     entry, row.GetInt64(1), row.GetInt64(2), row.IsDBNull(3) ? null : row.GetString(3))
                 : null)).OfType<PendingCatalogueSubmission>(),
@@ -81,6 +81,6 @@ internal sealed class CatalogueSubmissionStore
         "offered_ms = excluded.offered_ms, overrides_ms = excluded.overrides_ms, refusal = excluded.refusal",
         offers,
         offer => [
-            ("$model", offer.Entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(offer.Entry).ToByteArray()),
+            ("$model", offer.Entry.ModelId.ToArray()), ("$entry", RecordBodyCodec.MapEntry(offer.Entry).ToByteArray()),
             ("$offered", offer.OfferedMs), ("$overrides", offer.OverridesMs), ("$refusal", offer.RejectionReason)]);
 }

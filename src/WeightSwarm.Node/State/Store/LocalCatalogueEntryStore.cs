@@ -63,7 +63,7 @@ internal sealed class LocalCatalogueEntryStore
                     SliceRenumbering.Apply(session, stored, entry);
                 return session.Execute(
                     "INSERT OR REPLACE INTO local_entry (model, entry) VALUES ($model, $entry)",
-                    ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(entry).ToByteArray()));
+                    ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodyCodec.MapEntry(entry).ToByteArray()));
             });
             _cache = Snapshot.SetItem(entry.ModelId, entry);
         }
@@ -75,14 +75,15 @@ internal sealed class LocalCatalogueEntryStore
 
     /// <summary>Compares two entries by value; record equality would compare their arrays by reference.</summary>
     internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
-        || left is not null && right is not null && RecordBodies.MapEntry(left).Equals(RecordBodies.MapEntry(right));
+        || left is not null && right is not null
+        && RecordBodyCodec.MapEntry(left).Equals(RecordBodyCodec.MapEntry(right));
 
     private ImmutableDictionary<Hash256, Entry> Load()
     {
         lock (_lock)
             return _cache ??= _database
                 .Read(session => session.Query("SELECT entry FROM local_entry", row => row.ReadBytes(0)))
-                .Select(bytes => RecordBodies.ParseEntry(bytes)).OfType<Entry>()
+                .Select(bytes => RecordBodyCodec.ParseEntry(bytes)).OfType<Entry>()
                 .ToImmutableDictionary(entry => entry.ModelId);
     }
 }

@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends scheduled audit challenges to nodes with replicas, and keeps failures as evidence.</summary>
 internal sealed partial class AuditChallengeSender(
-    MerkleLeafChallenger challenger, SliceMerkleLeafMapCache layouts, SwarmInbox inbox, NodeStore store, Clock clock,
-    BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
+    MerkleLeafChallenger challenger, SliceMerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox, NodeStore store,
+    Clock clock, BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
     : ProofChallengeSender<CoreOutput.RequestAudit>(inbox, failure)
 {
     protected override async Task<CoreInput> RunChallengeAsync(
@@ -34,7 +34,7 @@ internal sealed partial class AuditChallengeSender(
         return verdict;
     }
 
-    private void StoreEvidence(CopyKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
+    private void StoreEvidence(ReplicaKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
     {
         var fault = verdict.Fault.Length > 0 ? verdict.Fault : "the node denies holding the slice";
         LogFault(copy.Holder.ShortId, copy.Model.ToString(), copy.Slice, fault);

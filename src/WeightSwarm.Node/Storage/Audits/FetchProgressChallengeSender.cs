@@ -7,12 +7,12 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges nodes that claim to be fetching a slice to prove their reported download progress.</summary>
 internal sealed partial class FetchProgressChallengeSender(
-    ProofChallengeExchange exchange, SliceMerkleLeafMapCache layouts, SwarmInbox inbox,
+    ProofChallengeExchange exchange, SliceMerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
     BackgroundFailureHandler failure,
     ILogger<FetchProgressChallengeSender> log) : ProofChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
-    private readonly SwarmInbox _inbox = inbox;
+    private readonly SwarmCoreWorkQueue _inbox = inbox;
 
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.RequestProgressProof request, CancellationToken cancellation)

@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// checked first and never sent if it is invalid.
 /// </summary>
 internal sealed partial class FetchProgressProofServer(
-    ReplicaTable replica, TorrentEngineHost engine, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
-    BackgroundFailureHandler failure, ILogger<FetchProgressProofServer> log)
+    ReplicaTable replica, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
+    Clock clock, BackgroundFailureHandler failure, ILogger<FetchProgressProofServer> log)
     : ProofChallengeServer<FetchProgressChallenge>(maxQueued: 256, failure)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);
@@ -67,7 +67,8 @@ internal sealed partial class FetchProgressProofServer(
 
     /// <summary>Builds a Merkle proof, or returns null if the piece is not yet correct on disk.</summary>
     private MerkleLeafProof? TryBuildProof(
-        FetchProgressChallenge challenge, ModelContent content, SliceMerkleLeafMap layout, MerkleLeafPosition place)
+        FetchProgressChallenge challenge, ValidatedModelMetadata content, SliceMerkleLeafMap layout,
+        MerkleLeafPosition place)
     {
         try
         {

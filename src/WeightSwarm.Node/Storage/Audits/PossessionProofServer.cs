@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Proves to peers that this node stores a slice, with signed Merkle leaves read from disk.</summary>
 internal sealed partial class PossessionProofServer(
-    ReplicaTable replica, ReplicaWorkQueue replicas, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
-    BackgroundFailureHandler failure,
+    ReplicaTable replica, ReplicaWorkQueue replicas, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
+    Clock clock, BackgroundFailureHandler failure,
     ILogger<PossessionProofServer> log) : ProofChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// Asks other nodes to prove that they store a slice, which this node requires before it deletes its own replica.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
-    ReplicaTable replica, MerkleLeafChallenger challenger, SwarmInbox inbox, BackgroundFailureHandler failure,
+    ReplicaTable replica, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,
     ILogger<PreDeletionProofRequester> log)
     : ProofChallengeSender<CoreOutput.RequestProof>(inbox, failure)
 {

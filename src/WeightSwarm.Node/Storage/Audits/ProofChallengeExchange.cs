@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends proof challenges to peers and matches responses to the waiting callers. Thread-safe.</summary>
-internal sealed class ProofChallengeExchange(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
+internal sealed class ProofChallengeExchange(SwarmCoreWorkQueue inbox, GossipStreamTable sessions, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// Base class for loops that send one kind of proof challenge to peers and always report the outcome to the swarm core.
 /// </summary>
 /// <typeparam name="TRequest">The core output that requests the challenge.</typeparam>
-internal abstract class ProofChallengeSender<TRequest>(SwarmInbox inbox, BackgroundFailureHandler failure)
+internal abstract class ProofChallengeSender<TRequest>(SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
     where TRequest : CoreOutput
 {

@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
 /// Thread-safe.
 /// </summary>
-internal sealed class SliceMerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmInbox inbox)
+internal sealed class SliceMerkleLeafMapCache(
+    ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmCoreWorkQueue inbox)
 {
     private const int MaxCached = 64;
 

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// the hash. Has its own queue, so it does not delay ordinary proofs of possession.
 /// </summary>
 internal sealed partial class TimedChallengeServer(
-    ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
+    ReplicaTable replica, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key, Clock clock,
     BackgroundFailureHandler failure, ILogger<TimedChallengeServer> log)
     : ProofChallengeServer<TimedHashChallenge>(maxQueued: 8, failure)
 {

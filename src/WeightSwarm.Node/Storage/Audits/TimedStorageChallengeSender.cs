@@ -13,12 +13,12 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// checks that the response matches and arrived in time.
 /// </summary>
 internal sealed partial class TimedStorageChallengeSender(
-    ReplicaTable replica, ProofChallengeExchange exchange, SwarmInbox inbox, WorkPauseGate gate,
+    ReplicaTable replica, ProofChallengeExchange exchange, SwarmCoreWorkQueue inbox, WorkPauseGate gate,
     BackgroundFailureHandler failure, ILogger<TimedStorageChallengeSender> log)
     : ProofChallengeSender<CoreOutput.RequestTimedHash>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
-    private readonly SwarmInbox _inbox = inbox;
+    private readonly SwarmCoreWorkQueue _inbox = inbox;
 
     /// <summary>One challenge at a time, because each reads as much data locally as on the peer.</summary>
     protected override int MaxConcurrent => 1;

@@ -63,7 +63,8 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 
     public static DonatedFolderFault Failing(Donation donation) => new(
         DonatedFolderFaultCause.Failing, donation.Drain!.Reason,
-        $"replace the disk, and take the folder back with `weightswarm donate 0 {ShellText.Quote(donation.Path)}`; " +
+        $"replace the disk, and take the folder back with `weightswarm donate 0 " +
+        $"{ShellQuoting.Quote(donation.Path)}`; " +
         $"or, if the disk is healthy, run `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
 
     /// <summary>Creates the fault for an old-layout donated folder whose volume lacks sparse file support.</summary>
@@ -71,7 +72,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         DonatedFolderFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
         "in its current layout",
-        $"take it back with `weightswarm donate 0 {ShellText.Quote(path)}`, and donate it again once other nodes " +
+        $"take it back with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other nodes " +
         "have taken its models");
 
     public static DonatedFolderFault NotWritable(string path, string reason, bool isReadOnly)
@@ -80,7 +81,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         // Inside the service's sandbox, any folder that it has not been granted appears read-only.
         if (ServiceSandbox.IsService && isReadOnly)
             remedy = "let the service write there: " +
-                $"`sudo weightswarm service install --folder {ShellText.Quote(path)}`; or {remedy}";
+                $"`sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`; or {remedy}";
         return new(
             isReadOnly ? DonatedFolderFaultCause.ReadOnly : DonatedFolderFaultCause.NotPermitted,
             $"{path} is not writable ({reason})", remedy);
@@ -111,7 +112,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
     {
         const long Megabyte = 1_000_000;
         var size = quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B";
-        return $"weightswarm donate {size} {ShellText.Quote(path)}";
+        return $"weightswarm donate {size} {ShellQuoting.Quote(path)}";
     }
 
     public static string SuggestTakeOver(long quotaBytes, string path) =>
@@ -125,5 +126,5 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
 
     private static string SuggestForget(string path) =>
-        $"forget it with `weightswarm donate 0 {ShellText.Quote(path)}`";
+        $"forget it with `weightswarm donate 0 {ShellQuoting.Quote(path)}`";
 }

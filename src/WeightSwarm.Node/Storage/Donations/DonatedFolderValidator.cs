@@ -118,7 +118,7 @@ internal sealed class DonatedFolderValidator(
         if (folder.Marker is { } marker && all.Any(known => known.Path == path && known.Id != marker.Donation))
             return RejectOverlap(
                 $"this node expects another donated disk at {path}: mount this one at a different path, or first " +
-                $"forget the other with `weightswarm donate 0 {ShellText.Quote(path)}`");
+                $"forget the other with `weightswarm donate 0 {ShellQuoting.Quote(path)}`");
         // Rounded up, with at least a megabyte to spare for recovery metadata.
         var enough = (folder.UsedBytes / Megabyte + 2) * Megabyte;
         if (quotaBytes < folder.UsedBytes)

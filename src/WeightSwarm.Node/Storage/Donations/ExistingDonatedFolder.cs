@@ -34,7 +34,7 @@ internal sealed record ExistingDonatedFolder(
             return Reject(DonateResult.Reject(
                 DonateOutcome.NotFound,
                 $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
-                $"`weightswarm ls --wide --from {ShellText.Quote(path)}` finds donations below it"));
+                $"`weightswarm ls --wide --from {ShellQuoting.Quote(path)}` finds donations below it"));
         var hasSliceFiles = false;
         var pending = new Stack<string>(DonatedFolderStructure.ListDataFolders(path));
         while (pending.TryPop(out var entry))

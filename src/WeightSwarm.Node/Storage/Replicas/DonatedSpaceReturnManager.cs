@@ -23,7 +23,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// back, the node waits for the owner to decide. </para>
 /// </summary>
 internal sealed partial class DonatedSpaceReturnManager(
-    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
     DonatedDataEraser eraser, FileDeduplicator merger, StopSharingModelOperation unsharing,
     UncataloguedModelEvictor unlisted,
@@ -212,9 +212,9 @@ internal sealed partial class DonatedSpaceReturnManager(
         warnings.Set(new ReplicaWarnings.LeftoverFilesSubject(path),
             $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
             $"{listed}",
-            $"They may be the last copy: `weightswarm ls --from {ShellText.Quote(path)}` lists them, and " +
+            $"They may be the last copy: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
             "`weightswarm " +
-            $"donate SIZE {ShellText.Quote(path)}` makes this node manage them again",
+            $"donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again",
             isResolved: () => !DonatedFolderStructure.HasModels(path));
         LogFilesLeft(path, listed);
     }

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class LocalModelContentResolver(
-    NodeStore store, ReplicaTable table, SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents,
-    ILogger<LocalModelContentResolver> log)
+    NodeStore store, ReplicaTable table, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue,
+    ModelMetadataProvider contents, ILogger<LocalModelContentResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
 
@@ -18,7 +18,7 @@ internal sealed partial class LocalModelContentResolver(
     /// Returns a model's metadata, using the network's catalogue entry if the network shares the model, otherwise the
     /// locally stored entry. Missing metadata is fetched in the background; the result is then provisional or null.
     /// </summary>
-    public (ModelContent? Content, bool IsFinal) Resolve(
+    public (ValidatedModelMetadata? Content, bool IsFinal) Resolve(
         Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
@@ -44,7 +44,7 @@ internal sealed partial class LocalModelContentResolver(
         return (Read(provisional).Content ?? Read(stored).Content, false);
     }
 
-    private (ModelContent? Content, string Problem) Read(Entry entry) =>
+    private (ValidatedModelMetadata? Content, string Problem) Read(Entry entry) =>
         table.GetContent(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
         && CatalogueEntryValidator.Validate(entry, loaded.Metainfo, loaded.Manifest) is null
             ? (LocalCatalogueEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
@@ -54,7 +54,8 @@ internal sealed partial class LocalModelContentResolver(
     {
         try
         {
-            var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), stopping);
+            var holders = await inbox.QueryAsync(
+                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), stopping);
             await contents.GetAsync(entry, holders, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
 internal sealed partial class LocalReplicaLoader(
-    NodeStore store, SwarmInbox inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
+    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents, NewReplicaPreparer opener, InPlaceFileServer inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
@@ -20,7 +20,7 @@ internal sealed partial class LocalReplicaLoader(
     /// Loads a model from the owner's most complete and least changed folder, or from its donated folders if they have
     /// more of it. Returns false after an error that is worth retrying.
     /// </summary>
-    public async Task<bool> LoadAsync(ModelContent content, CancellationToken stopping)
+    public async Task<bool> LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
     {
         var failed = false;
         var all = store.Models.ListFolders(content.Entry.ModelId);

@@ -17,7 +17,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// fetch progress, duplicate files and space to be freed.
 /// </summary>
 internal sealed class ReplicaStatePoller(
-    SwarmInbox inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
+    ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes,
     AbsentSliceReplacer absent, OriginFallbackManager origins, SliceTrashBin trash, SliceMover mover,
     DonatedSpaceReturnManager returns, FileDeduplicator merger, ReplicaReconciler reconciler,

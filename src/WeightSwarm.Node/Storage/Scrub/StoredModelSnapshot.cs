@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="Suspect">Formerly held slices awaiting re-verification.</param>
 /// <param name="Repairing">Formerly held slices whose bad pieces are being fetched.</param>
 internal sealed record StoredModelSnapshot(
-    LocalModelKey Key, ModelContent Content, Guid? Donation, ModelDiskLayout Files, string Root, SliceSet Held,
-    SliceSet Suspect, SliceSet Repairing)
+    LocalModelKey Key, ValidatedModelMetadata Content, Guid? Donation, ModelDiskLayout Files, string Root,
+    SliceSet Held, SliceSet Suspect, SliceSet Repairing)
 {
     /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
     public int Repairs { get; init; }

@@ -17,14 +17,14 @@ internal static class Curator
     {
         var inbox = await through.GetInboxAsync();
         var (entry, network) = await inbox.QueryAsync(
-            core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.MapEntry)
+            core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodyCodec.MapEntry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
         // The current time is higher than any sequence number the founder's node has used.
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var record = RecordEnvelopeCodec.Write(
             key, network, RecordKind.Entry, entry.ModelId.ToArray(),
-            RecordBodies.MapEntry(entry with { Active = active }), (ulong)nowMs, nowMs, EntryTtlMs);
+            RecordBodyCodec.MapEntry(entry with { Active = active }), (ulong)nowMs, nowMs, EntryTtlMs);
         await inbox.PublishAsync(record, CancellationToken.None);
         Assert.True(await inbox.QueryAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
     }

@@ -24,7 +24,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly LogLines _log = new();
-    private readonly TaskCompletionSource<SwarmInbox> _inbox = new();
+    private readonly TaskCompletionSource<SwarmCoreWorkQueue> _inbox = new();
     private readonly TimeProvider _time;
     private readonly Task<int> _running;
 
@@ -72,7 +72,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
 
     /// <summary>Returns the input queue of the daemon's core.</summary>
-    public Task<SwarmInbox> GetInboxAsync() => _inbox.Task;
+    public Task<SwarmCoreWorkQueue> GetInboxAsync() => _inbox.Task;
 
     /// <summary>Waits for the daemon to exit by itself and returns its exit code.</summary>
     public Task<int> WaitForExitAsync() =>
@@ -93,7 +93,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         services.AddSingleton(_time);
         services.AddSingleton<IHostLifetime>(s =>
         {
-            _inbox.TrySetResult(s.GetRequiredService<SwarmInbox>());
+            _inbox.TrySetResult(s.GetRequiredService<SwarmCoreWorkQueue>());
             return new NoSignals();
         });
         services.AddSingleton<ITorrentEngineFactory>(new FaultyEngineFactory(Faults));

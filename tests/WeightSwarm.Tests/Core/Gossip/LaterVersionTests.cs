@@ -99,7 +99,7 @@ public sealed class LaterVersionTests
     [Fact]
     public void Charter_WithUnknownTimingsAndDomainRule_UsesStrictDefaults()
     {
-        var body = RecordBodies.MapCharter("later", Policy.Default);
+        var body = RecordBodyCodec.MapCharter("later", Policy.Default);
         (body.Policy.Pace, body.Policy.Domains) = ((V1.PaceName)9, (V1.DomainRule)9);
         var record = TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
         _bench.Handle(new CoreInput.Publish(record));
@@ -111,12 +111,12 @@ public sealed class LaterVersionTests
     [Fact]
     public void Entry_InAnUnknownState_IsKeptAndCountsAsWithdrawn()
     {
-        var body = RecordBodies.MapEntry(TestRecords.EntryValue("a/b"));
+        var body = RecordBodyCodec.MapEntry(TestRecords.EntryValue("a/b"));
         body.State = (V1.EntryState)9;
         var record = TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, body.InfoHashV2.ToByteArray(), body, issuedMs: _bench.Now.UnixMs);
         Assert.Contains(_bench.Handle(new CoreInput.Publish(record)), o => o is CoreOutput.Persist);
-        Assert.False(RecordBodies.MapEntry(record).Active);
+        Assert.False(RecordBodyCodec.MapEntry(record).Active);
     }
 
     /// <summary>

@@ -193,14 +193,14 @@ public sealed class MutationTests
     private static List<(RecordKind Kind, byte[] Subject, byte[] Body)> CreateSampleBodies()
     {
         var model = Hash256.Compute("model"u8);
-        var slice = RecordBodies.CreateSliceSubject(model, 1);
+        var slice = RecordBodyCodec.CreateSliceSubject(model, 1);
         var bob = TestRecords.Bob.Id.Hash.ToArray();
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
         return
         [
-            (RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default).ToByteArray()),
-            (RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(TestRecords.EntryValue("a/b")).ToByteArray()),
+            (RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", Policy.Default).ToByteArray()),
+            (RecordKind.Entry, model.ToArray(), RecordBodyCodec.MapEntry(TestRecords.EntryValue("a/b")).ToByteArray()),
             (RecordKind.Node, [], node.ToByteArray()),
             (RecordKind.Holding, model.ToArray(), new V1.Holding { Verified = ByteString.CopyFrom(0xF) }.ToByteArray()),
             (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 }.ToByteArray()),

@@ -59,7 +59,7 @@ public sealed class PermanentCatalogueTests
         _bench.Handle(new CoreInput.Publish(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
         _bench.Handle(new CoreInput.Publish(
             CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
-                RecordBodies.CreateInheritedWithdrawal(entry, default))));
+                RecordBodyCodec.CreateInheritedWithdrawal(entry, default))));
         Assert.False(_bench.Core.FindWithdrawal(entry.ModelId)!.ByFounder);
         _bench.Handle(new CoreInput.Publish(Entry(Bob, "org/model")));
         Assert.NotNull(_bench.Core.View!.Find(entry.ModelId));
@@ -88,7 +88,8 @@ public sealed class PermanentCatalogueTests
     /// <summary>Returns the number of records that the node pushes to a peer that has none.</summary>
     private int ReconcileFromEmpty(SessionId session)
     {
-        var opening = new V1.Frame { Reconcile = new RecordSetReconciler(new RecordIndex()).Start(1, new byte[16]) };
+        var opening = new V1.Frame { Reconcile = new RecordSetReconciler(new RecordReconciliationIndex())
+            .Start(1, new byte[16]) };
         return CoreBench.GetFramesTo(_bench.Frame(session, opening), session)
             .Sum(frame => frame.Push?.Envelopes.Count ?? 0);
     }

@@ -132,7 +132,8 @@ public sealed class PlumtreeBroadcasterTests
         _bench.Wait(Timings.Drill.ClockSkewMs);
         var (source, other) = OpenReconciledLinks();
         _bench.Frame(source, Push(record));
-        var open = new RecordSetReconciler(new RecordIndex()).Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
+        var open = new RecordSetReconciler(new RecordReconciliationIndex())
+            .Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
         var declined = GetFramesTo(_bench.Frame(other, new V1.Frame { Reconcile = open }), other).Single().Reconcile;
         Assert.True(declined is { Answer: true, Session: 7, Ranges.Count: 0 });
         Assert.Contains(GetFramesTo(_bench.Frame(source, new V1.Frame { Reconcile = open }), source),

@@ -121,7 +121,8 @@ public sealed class RenewalPushTests
         ReceiveAllRecords();
         _bench.Ticks(2_000);
         var to = _bench.OpenEstablished(3);
-        var open = new RecordSetReconciler(new RecordIndex()).Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
+        var open = new RecordSetReconciler(new RecordReconciliationIndex())
+            .Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
         var pushed = GetPushedIds(_bench.Frame(to, new V1.Frame { Reconcile = open }), to).ToList();
         Assert.Equal(pushed.Distinct().Count(), pushed.Count);
         Assert.All(new[] { _node, _holding }, r =>

@@ -43,7 +43,7 @@ public sealed class RecordLeaseRenewerTests
         .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
     private Record Current(RecordKind kind, Hash256? model = null) => _bench.Core.Records.Single(r =>
-        r.Author == TestRecords.Alice.Id && r.Kind == kind && (model is null || RecordBodies.GetModel(r) == model));
+        r.Author == TestRecords.Alice.Id && r.Kind == kind && (model is null || RecordBodyCodec.GetModel(r) == model));
 
     private List<Record> GetRenewable() => [.. _bench.Core.Records.Where(
         r => r.Author == TestRecords.Alice.Id && LeaseRenewalCodec.MayRenew(r.Kind))];
@@ -108,8 +108,8 @@ public sealed class RecordLeaseRenewerTests
         var quietMs = (int)Timings.Drill.StartupQuietMs;
         var outputs = next.Ticks(quietMs + 1 * Second);
         var retraction = Assert.Single(
-            GetPublished(outputs, RecordKind.Holding), r => RecordBodies.GetModel(r) == Model(2));
-        Assert.True(RecordBodies.ReadHolding(retraction).Verified.IsEmpty);
+            GetPublished(outputs, RecordKind.Holding), r => RecordBodyCodec.GetModel(r) == Model(2));
+        Assert.True(RecordBodyCodec.ReadHolding(retraction).Verified.IsEmpty);
         Assert.InRange(retraction.IssuedMs, restored.IssuedMs + 1, next.Now.UnixMs);
         Assert.DoesNotContain(next.Core.Records, r => r.Id == restored.Id);
         // From then on, the retraction is renewed like any other record of this run.
@@ -128,14 +128,15 @@ public sealed class RecordLeaseRenewerTests
         var next = Restart();
         next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Create([0]), InPlace: false));
         var outputs = next.Ticks(100 * Second);
-        Assert.DoesNotContain(GetPublished(outputs, RecordKind.Holding), r => RecordBodies.GetModel(r) == Model(2));
-        var late = restored.Single(r => RecordBodies.GetModel(r) == Model(2));
+        Assert.DoesNotContain(GetPublished(outputs, RecordKind.Holding), r => RecordBodyCodec.GetModel(r) == Model(2));
+        var late = restored.Single(r => RecordBodyCodec.GetModel(r) == Model(2));
         Assert.True(LeaseRenewalCodec.Lists(GetPublished(outputs, RecordKind.Renewal).Last(), late));
         next.Handle(new CoreInput.SlicesHeld(Model(2), SliceSet.Create([0, 3]), InPlace: false));
         next.Handle(new CoreInput.StartupLoadCompleted());
         outputs = next.Ticks(30 * Second);
         Assert.All(
-            GetPublished(outputs, RecordKind.Holding), r => Assert.False(RecordBodies.ReadHolding(r).Verified.IsEmpty));
+            GetPublished(outputs, RecordKind.Holding),
+            r => Assert.False(RecordBodyCodec.ReadHolding(r).Verified.IsEmpty));
         Assert.Equal(3, LeaseRenewalCodec.GetListedIds(GetPublished(outputs, RecordKind.Renewal).Last()).Length);
     }
 

@@ -22,7 +22,7 @@ public sealed class WallClockErrorRecoveryTests
     public void AfterTheClockIsCorrected_PeersAcceptTheNodeAgain(long offMs, bool hasPeer)
     {
         var earlier = OwnRecord(Start(0));
-        var peer = new RecordSet(Network, Bob);
+        var peer = new GossipRecordSet(Network, Bob);
         peer.Offer(earlier, Now);
         var node = Start(offMs, earlier);
         SessionId? session = hasPeer ? node.OpenLink(2) : null;
@@ -32,7 +32,7 @@ public sealed class WallClockErrorRecoveryTests
         node.Ticks(1000);
 
         Assert.Equal(AddRecordResult.Accepted, peer.Offer(OwnRecord(node), node.Now));
-        Assert.InRange((long)RecordBodies.ReadNode(OwnRecord(node)).StartedMs, 1, node.Now.UnixMs);
+        Assert.InRange((long)RecordBodyCodec.ReadNode(OwnRecord(node)).StartedMs, 1, node.Now.UnixMs);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class WallClockErrorRecoveryTests
     public void Restart_AfterARunWithTheClockAhead_PublishesValidRecords()
     {
         var node = Start(0, OwnRecord(Start(365 * Day)));
-        Assert.Equal(AddRecordResult.Accepted, new RecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
+        Assert.Equal(AddRecordResult.Accepted, new GossipRecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
         Assert.Empty(NodeSelfCheckDiagnostics.CheckCore(node.Core));
     }
 
@@ -75,7 +75,7 @@ public sealed class WallClockErrorRecoveryTests
     {
         var (entry, aheadMs) = (EntryValue("org/misdated"), Now.UnixMs + 365 * Day);
         var node = Start(0, CreateSigned(
-            Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), Day, (ulong)aheadMs,
+            Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), Day, (ulong)aheadMs,
             aheadMs));
         var (session, push) = (node.OpenLink(2), CoreBench.Push(Entry(Founder, "org/redated")));
         node.Frame(session, push);

@@ -17,7 +17,7 @@ internal static class AuditFailingNodeFinder
     private const int FailedSlices = 2;
 
     /// <summary>Returns the nodes that failed audits for two or more model slices. Input is in node order.</summary>
-    public static ImmutableSortedSet<NodeId> Find(ImmutableSortedDictionary<CopyKey, long> failed)
+    public static ImmutableSortedSet<NodeId> Find(ImmutableSortedDictionary<ReplicaKey, long> failed)
     {
         if (failed.Count < FailedSlices) return [];
         return

@@ -13,7 +13,7 @@ internal sealed class DeclinedModelIndex
     private readonly ModelDeclineRule?[] _matches;
     private Entry? _model;
 
-    public DeclinedModelIndex(NodeView[] nodes)
+    public DeclinedModelIndex(NetworkMemberSnapshot[] nodes)
     {
         _nodesWithRules = [.. nodes.Select((node, at) => (at, node.Declines)).Where(n => !n.Declines.IsEmpty)];
         _matches = _nodesWithRules.Length == 0 ? [] : new ModelDeclineRule?[nodes.Length];

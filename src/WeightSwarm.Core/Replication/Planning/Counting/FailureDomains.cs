@@ -9,7 +9,7 @@ public static class FailureDomains
     /// Returns a node's failure domain labels, such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They
     /// are ignored in a network that treats every node as its own failure domain.
     /// </summary>
-    public static ImmutableArray<string> FromNode(NodeView node)
+    public static ImmutableArray<string> FromNode(NetworkMemberSnapshot node)
     {
         var domains = ImmutableArray.CreateBuilder<string>(2 + node.Subnets.Length);
         if (node.Operator.Length > 0) domains.Add($"operator {node.Operator}");

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>A model's risk of being lost.</summary>
-public enum Risk
+public enum ModelLossRisk
 {
     /// <summary>Every model slice has its target number of replicas.</summary>
     Safe,
@@ -30,23 +30,24 @@ public enum Risk
 /// <param name="SlicesBelowTarget">Number of slices with fewer durable replicas than the target.</param>
 /// <param name="Risk">The risk level.</param>
 public sealed record ModelHealth(
-    Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget, Risk Risk);
+    Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
+    ModelLossRisk Risk);
 
 /// <summary>The replication health of every model in a network snapshot, in the snapshot's order.</summary>
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
 {
     /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
-    public static string FormatRisk(Risk risk) => risk switch
+    public static string FormatRisk(ModelLossRisk risk) => risk switch
     {
-        Risk.Safe => "safe",
-        Risk.Thin => "thin",
-        Risk.Endangered => "endangered",
-        Risk.Critical => "critical",
+        ModelLossRisk.Safe => "safe",
+        ModelLossRisk.Thin => "thin",
+        ModelLossRisk.Endangered => "endangered",
+        ModelLossRisk.Critical => "critical",
         _ => "lost",
     };
 
     /// <summary>Counts the models at a risk level.</summary>
-    public int Count(Risk risk) => Models.Count(model => model.Risk == risk);
+    public int Count(ModelLossRisk risk) => Models.Count(model => model.Risk == risk);
 
     /// <summary>Builds the report by counting every model slice's replicas, without formatting explanations.</summary>
     public static HealthReport FromView(SwarmView view, Instant now)
@@ -59,14 +60,15 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     /// Returns the risk level for a replica count. Safe is tested before critical, so one replica with a target of one
     /// is safe.
     /// </summary>
-    public static Risk GetRisk(int copies, int target) =>
-        copies == 0 ? Risk.Lost
-        : copies >= target ? Risk.Safe
-        : copies == 1 ? Risk.Critical
-        : 2 * copies <= target ? Risk.Endangered
-        : Risk.Thin;
+    public static ModelLossRisk GetRisk(int copies, int target) =>
+        copies == 0 ? ModelLossRisk.Lost
+        : copies >= target ? ModelLossRisk.Safe
+        : copies == 1 ? ModelLossRisk.Critical
+        : 2 * copies <= target ? ModelLossRisk.Endangered
+        : ModelLossRisk.Thin;
 
-    private static ModelHealth ComputeModelHealth(SliceReplicaCounter counter, ModelView model, Policy policy)
+    private static ModelHealth ComputeModelHealth(
+        SliceReplicaCounter counter, ModelReplicationSnapshot model, Policy policy)
     {
         int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
         var target = model.GetTarget(policy);

@@ -10,7 +10,7 @@ internal enum ReplicaCountStatus
 { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
 /// <summary>Whether an announced fetch counts as a replica in progress, and if not, why.</summary>
-internal enum ClaimCountStatus : byte
+internal enum AnnouncedFetchCountStatus : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
@@ -25,7 +25,7 @@ internal enum ClaimCountStatus : byte
 /// <param name="Sources">Number of present nodes that can supply the slice, from a replica or from their trash.</param>
 /// <param name="ShortestAbsenceMs">Time since the most recently seen holder was seen.</param>
 internal readonly record struct SliceReplicaTally(
-    ReplicaCounts Counts, int Need, int NeedBeforeClaims, Urgency Urgency, Urgency UrgencyBeforeClaims,
+    ReplicaCounts Counts, int Need, int NeedBeforeClaims, RepairUrgency Urgency, RepairUrgency UrgencyBeforeClaims,
     int Holders, int Sources, long ShortestAbsenceMs)
 {
     /// <summary>Number of replicas that exist or are being fetched.</summary>
@@ -45,12 +45,12 @@ internal sealed class ModelReplicaCounter
     private readonly int[] _nodeIndexes;
     private readonly ReplicaCountStatus[] _statuses;
     private readonly int[] _order;
-    private readonly List<(SliceFetchClaim Claim, int Node)> _valid = [];
-    private readonly Predicate<(SliceFetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
+    private readonly List<(SliceFetchAnnouncement Claim, int Node)> _valid = [];
+    private readonly Predicate<(SliceFetchAnnouncement Claim, int Node)> _doesNotFit, _isOnProbation;
     private int _physical, _holders, _sources;
     private long _shortestAbsence;
 
-    public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
+    public ModelReplicaCounter(PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
         _nodes = nodes;
         _doesNotFit = DoesNotFit;
@@ -70,7 +70,7 @@ internal sealed class ModelReplicaCounter
         Array.Sort(_order, (a, b) => GetSortKey(a).CompareTo(GetSortKey(b)));
     }
 
-    public ModelView Model { get; }
+    public ModelReplicationSnapshot Model { get; }
 
     /// <summary>How many more replicas of this model slice may count on new or distrusted nodes.</summary>
     public int ProbationLeft => _probation.Remaining;
@@ -85,7 +85,7 @@ internal sealed class ModelReplicaCounter
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
     /// <summary>The valid fetch announcements for the current model slice, best first, with node indexes.</summary>
-    public IReadOnlyList<(SliceFetchClaim Claim, int Node)> ValidClaims => _valid;
+    public IReadOnlyList<(SliceFetchAnnouncement Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
     /// Counts the replicas of one model slice and makes it the current slice. The planner leaves out this node's own
@@ -120,19 +120,19 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Checks a node's announcement that it is fetching a model slice, ignoring failure domains.</summary>
-    public ClaimCountStatus EvaluateClaim(SliceFetchClaim claim, int node, Urgency urgency) =>
-        node < 0 ? ClaimCountStatus.NoRecord
-        : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
-        : _nodes.Presences[node] != NodePresence.Present ? ClaimCountStatus.Absent
-        : _nodes.Nodes[node].BreaksClaims ? ClaimCountStatus.Broken
-        : claim.IsDisproved ? ClaimCountStatus.Disproved
+    public AnnouncedFetchCountStatus EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
+        node < 0 ? AnnouncedFetchCountStatus.NoRecord
+        : _nodes.IsHolding(node) ? AnnouncedFetchCountStatus.Holds
+        : _nodes.Presences[node] != NodeOnlineStatus.Present ? AnnouncedFetchCountStatus.Absent
+        : _nodes.Nodes[node].BreaksClaims ? AnnouncedFetchCountStatus.Broken
+        : claim.IsDisproved ? AnnouncedFetchCountStatus.Disproved
         : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs
-            ? ClaimCountStatus.Stalled
+            ? AnnouncedFetchCountStatus.Stalled
         : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs
-            ? ClaimCountStatus.Overdue
-        : ClaimCountStatus.Counted;
+            ? AnnouncedFetchCountStatus.Overdue
+        : AnnouncedFetchCountStatus.Counted;
 
-    private (bool, bool, NodePresence, int) GetSortKey(int holder)
+    private (bool, bool, NodeOnlineStatus, int) GetSortKey(int holder)
     {
         var node = _nodeIndexes[holder];
         return node < 0
@@ -165,10 +165,10 @@ internal sealed class ModelReplicaCounter
             durable++;
             if (stays > 0 && !_nodes.OnProbation[_nodeIndexes[holder]]) _probation.AddEstablished();
             stayingDurable += stays;
-            if (presence <= NodePresence.Recent) recent++;
-            if (presence <= NodePresence.Recent) stayingRecent += stays;
-            if (presence <= NodePresence.Online) online++;
-            if (presence == NodePresence.Recent && _nodes.InCorrelatedFailure[_nodeIndexes[holder]]) correlated++;
+            if (presence <= NodeOnlineStatus.Recent) recent++;
+            if (presence <= NodeOnlineStatus.Recent) stayingRecent += stays;
+            if (presence <= NodeOnlineStatus.Online) online++;
+            if (presence == NodeOnlineStatus.Recent && _nodes.InCorrelatedFailure[_nodeIndexes[holder]]) correlated++;
         }
     }
 
@@ -183,11 +183,11 @@ internal sealed class ModelReplicaCounter
         return end;
     }
 
-    private NodePresence GetPresence(int holder) =>
-        _nodeIndexes[holder] < 0 ? NodePresence.Lost : _nodes.Presences[_nodeIndexes[holder]];
+    private NodeOnlineStatus GetPresence(int holder) =>
+        _nodeIndexes[holder] < 0 ? NodeOnlineStatus.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
     /// <summary>Classifies a replica by how long its node or volume has been away, whichever is longer.</summary>
-    public NodePresence GetPresence(int holder, int slice)
+    public NodeOnlineStatus GetPresence(int holder, int slice)
     {
         var node = GetPresence(holder);
         if (!IsAway(holder, slice)) return node;
@@ -237,7 +237,7 @@ internal sealed class ModelReplicaCounter
     {
         var failed = _nodes.View.FailedAudits;
         return failed.IsEmpty ? 0
-            : failed.GetValueOrDefault(new CopyKey(Model.Holders[holder].Node, Model.Entry.ModelId, slice));
+            : failed.GetValueOrDefault(new ReplicaKey(Model.Holders[holder].Node, Model.Entry.ModelId, slice));
     }
 
     private void CountTrash(int node)
@@ -249,10 +249,10 @@ internal sealed class ModelReplicaCounter
         if (_nodes.AbsentMs[node] == 0) _sources++;
     }
 
-    private ReplicaCountStatus ApplyCountingRules(int node, NodePresence presence, bool isLeaving)
+    private ReplicaCountStatus ApplyCountingRules(int node, NodeOnlineStatus presence, bool isLeaving)
     {
-        if (presence == NodePresence.Lost) return ReplicaCountStatus.Lost;
-        if (presence == NodePresence.OverGrace) return ReplicaCountStatus.OverGrace;
+        if (presence == NodeOnlineStatus.Lost) return ReplicaCountStatus.Lost;
+        if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountStatus.OverGrace;
         if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return ReplicaCountStatus.Probation;
         if (!isLeaving) _physical++;
         if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountStatus.Duplicate;
@@ -263,7 +263,7 @@ internal sealed class ModelReplicaCounter
         return ReplicaCountStatus.Counted;
     }
 
-    private void CountClaims(int slice, Urgency urgency, bool withOwnClaim)
+    private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)
     {
         _valid.Clear();
         for (var i = FindFirstClaim(slice); i < Model.Claims.Length && Model.Claims[i].Slice == slice; i++)
@@ -272,9 +272,10 @@ internal sealed class ModelReplicaCounter
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
             var status = EvaluateClaim(claim, node, urgency);
-            if (status == ClaimCountStatus.Counted) _valid.Add((claim, node));
+            if (status == AnnouncedFetchCountStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
-            else if (status is ClaimCountStatus.Stalled or ClaimCountStatus.Overdue or ClaimCountStatus.Disproved)
+            else if (status is AnnouncedFetchCountStatus.Stalled or AnnouncedFetchCountStatus.Overdue
+                or AnnouncedFetchCountStatus.Disproved)
                 _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
@@ -284,7 +285,7 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Whether a fetch is uncounted: its failure domain is taken or too many nodes are new.</summary>
-    private bool DoesNotFit((SliceFetchClaim Claim, int Node) claim)
+    private bool DoesNotFit((SliceFetchAnnouncement Claim, int Node) claim)
     {
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
         if (_nodes.OnProbation[claim.Node])

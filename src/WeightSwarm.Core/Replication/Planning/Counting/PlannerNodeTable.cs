@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>Classifies a node by how long it has been unreachable. Replicas with lower values are preferred.</summary>
-internal enum NodePresence : byte
+internal enum NodeOnlineStatus : byte
 {
     /// <summary>Currently reachable.</summary>
     Present,
@@ -45,9 +45,9 @@ internal sealed class PlannerNodeTable
         Now = now;
         var count = view.Nodes.Count;
         Ids = new NodeId[count];
-        Nodes = new NodeView[count];
+        Nodes = new NetworkMemberSnapshot[count];
         AbsentMs = new long[count];
-        Presences = new NodePresence[count];
+        Presences = new NodeOnlineStatus[count];
         Domains = new int[count][];
         Digests = new ulong[count];
         Weights = new ulong[count];
@@ -76,9 +76,9 @@ internal sealed class PlannerNodeTable
     /// <summary>This node's index, or -1 if it has no record yet.</summary>
     public int Self { get; }
     public NodeId[] Ids { get; }
-    public NodeView[] Nodes { get; }
+    public NetworkMemberSnapshot[] Nodes { get; }
     public long[] AbsentMs { get; }
-    public NodePresence[] Presences { get; }
+    public NodeOnlineStatus[] Presences { get; }
     /// <summary>The ids of each node's failure domains; empty if every node is its own failure domain.</summary>
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
@@ -222,26 +222,26 @@ internal sealed class PlannerNodeTable
         var recent = new List<(long SinceMs, int Node)>();
         var present = 0;
         for (var node = 0; node < Count; node++)
-            if (Presences[node] == NodePresence.Present) present++;
-            else if (Presences[node] <= NodePresence.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
+            if (Presences[node] == NodeOnlineStatus.Present) present++;
+            else if (Presences[node] <= NodeOnlineStatus.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
         if (recent.Count < CorrelatedFailures.MinNodes) return;
         recent.Sort();
         var correlated = new bool[recent.Count];
         CorrelatedFailures.Mark([.. recent.Select(a => a.SinceMs)], present, Timings.OnlineMs, correlated);
         for (var i = 0; i < correlated.Length; i++)
-            InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == NodePresence.Recent;
+            InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == NodeOnlineStatus.Recent;
     }
 
     /// <summary>Classifies a node by how long it has been unreachable; 0 ms means that it is reachable.</summary>
-    public static NodePresence GetPresence(long absentMs, Timings timings) =>
-        absentMs == 0 ? NodePresence.Present
-        : absentMs > timings.LostMs ? NodePresence.Lost
-        : absentMs > timings.GraceMs ? NodePresence.OverGrace
-        : absentMs <= timings.OnlineMs ? NodePresence.Online
-        : absentMs <= timings.RecentMs ? NodePresence.Recent
-        : NodePresence.Grace;
+    public static NodeOnlineStatus GetPresence(long absentMs, Timings timings) =>
+        absentMs == 0 ? NodeOnlineStatus.Present
+        : absentMs > timings.LostMs ? NodeOnlineStatus.Lost
+        : absentMs > timings.GraceMs ? NodeOnlineStatus.OverGrace
+        : absentMs <= timings.OnlineMs ? NodeOnlineStatus.Online
+        : absentMs <= timings.RecentMs ? NodeOnlineStatus.Recent
+        : NodeOnlineStatus.Grace;
 
-    private int[] GetDomainNumbers(NodeView node, SortedDictionary<string, int> numbers)
+    private int[] GetDomainNumbers(NetworkMemberSnapshot node, SortedDictionary<string, int> numbers)
     {
         var names = FailureDomains.FromNode(node);
         return names.IsEmpty ? _noDomains : [.. names.Select(name => GetOrAddDomainNumber(name, numbers))];

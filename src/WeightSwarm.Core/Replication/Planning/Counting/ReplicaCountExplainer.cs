@@ -27,7 +27,7 @@ internal sealed class ReplicaCountExplainer(
     {
         var holder = tally.Model.Holders[at];
         var counted = status == ReplicaCountStatus.Counted;
-        var online = counted && tally.GetPresence(at, slice) <= NodePresence.Online;
+        var online = counted && tally.GetPresence(at, slice) <= NodeOnlineStatus.Online;
         return new ReplicaCountVerdict(holder.Node, counted, online, status switch
         {
             ReplicaCountStatus.Counted => "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
@@ -36,21 +36,22 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountStatus.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
             ReplicaCountStatus.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountStatus.FailedAudit => "not counted: failed an audit " +
-                $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice)))} ago",
+                DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice))) +
+                " ago",
             _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
         });
     }
 
-    private string Grace => DurationText.FormatCompact(nodes.Timings.GraceMs);
+    private string Grace => DurationFormatter.FormatCompact(nodes.Timings.GraceMs);
 
-    private string LostAfter => DurationText.FormatCompact(nodes.Timings.LostMs);
+    private string LostAfter => DurationFormatter.FormatCompact(nodes.Timings.LostMs);
 
     private string DescribeAbsence(int at, int node) =>
         tally.IsAway(at, slice) && tally.GetAwayMs(at) > nodes.AbsentMs[node]
-            ? $"volume unavailable for {DurationText.FormatCompact(tally.GetAwayMs(at))}"
+            ? $"volume unavailable for {DurationFormatter.FormatCompact(tally.GetAwayMs(at))}"
             : $"offline for {DescribeAbsence(node)}";
 
-    private string DescribeAbsence(int node) => DurationText.FormatCompact(nodes.AbsentMs[node]);
+    private string DescribeAbsence(int node) => DurationFormatter.FormatCompact(nodes.AbsentMs[node]);
 
     private string DescribePresence(int at, int node, bool releasing)
     {
@@ -66,7 +67,7 @@ internal sealed class ReplicaCountExplainer(
     {
         var why = nodes.Young[node]
             ? "new node, on probation for another " +
-                $"{DurationText.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
+                $"{DurationFormatter.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
             : "on probation because other parts on this node failed audits";
         return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";
     }
@@ -82,12 +83,12 @@ internal sealed class ReplicaCountExplainer(
         {
             var node = nodes.Find(claims[i].Node);
             var counts = IsValid(claims[i].Node);
-            var status = counts ? ClaimCountStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
+            var status = counts ? AnnouncedFetchCountStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
             // A holder's stale claim adds nothing to the verdict on its replica.
             if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
-            if (!counts && status == ClaimCountStatus.Counted)
+            if (!counts && status == AnnouncedFetchCountStatus.Counted)
                 status = nodes.FindOccupiedConflict(node, out _) >= 0
-                    ? ClaimCountStatus.Duplicate : ClaimCountStatus.Probation;
+                    ? AnnouncedFetchCountStatus.Duplicate : AnnouncedFetchCountStatus.Probation;
             verdicts.Add(
                 new ReplicaCountVerdict(claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
         }
@@ -109,26 +110,27 @@ internal sealed class ReplicaCountExplainer(
         return false;
     }
 
-    private string ExplainClaim(SliceFetchClaim claim, int node, ClaimCountStatus status, Urgency urgency)
+    private string ExplainClaim(
+        SliceFetchAnnouncement claim, int node, AnnouncedFetchCountStatus status, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         switch (status)
         {
-            case ClaimCountStatus.Counted: return $"in progress: {fetched}";
-            case ClaimCountStatus.NoRecord: return "download ignored: not seen recently";
-            case ClaimCountStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
-            case ClaimCountStatus.Stalled:
-                var limit = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
+            case AnnouncedFetchCountStatus.Counted: return $"in progress: {fetched}";
+            case AnnouncedFetchCountStatus.NoRecord: return "download ignored: not seen recently";
+            case AnnouncedFetchCountStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
+            case AnnouncedFetchCountStatus.Stalled:
+                var limit = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
                 var none = claim.IsSuspect ? "no proven progress" : "no progress";
                 return $"download ignored: {fetched}, {none} for more than {limit}";
-            case ClaimCountStatus.Overdue:
-                var maxDuration = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
+            case AnnouncedFetchCountStatus.Overdue:
+                var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
                 return $"download ignored: {fetched}, not finished within {maxDuration}";
-            case ClaimCountStatus.Disproved:
+            case AnnouncedFetchCountStatus.Disproved:
                 return $"download ignored: {fetched}, but the node failed to prove it";
-            case ClaimCountStatus.Broken:
+            case AnnouncedFetchCountStatus.Broken:
                 return "download ignored: the node left earlier downloads for others to finish";
-            case ClaimCountStatus.Probation: return "download ignored: " + DescribeProbation(node);
+            case AnnouncedFetchCountStatus.Probation: return "download ignored: " + DescribeProbation(node);
             default:
                 return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
         }

@@ -48,26 +48,26 @@ internal static class ReplicaNeedRule
     private static bool HasTooFewOnline(ReplicaCounts c) =>
         c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
-    public static Urgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
+    public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
     /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch
     /// announcements, because their lifetime depends on the urgency.
     /// </summary>
-    public static Urgency GetClass(int target, int recent) =>
-        recent <= 1 ? Urgency.U0
-        : recent == 2 || 3 * recent < target ? Urgency.U1
-        : Urgency.U2;
+    public static RepairUrgency GetClass(int target, int recent) =>
+        recent <= 1 ? RepairUrgency.U0
+        : recent == 2 || 3 * recent < target ? RepairUrgency.U1
+        : RepairUrgency.U2;
 
     /// <summary>
     /// Returns a model slice's repair urgency, or none if no replica is needed. If there are enough replicas but some
     /// share a failure domain, the urgency is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in
     /// any failure domain that are not being removed or offline beyond the grace period.
     /// </summary>
-    public static Urgency GetUrgency(ReplicaCounts counts, int need, int physical)
+    public static RepairUrgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {
-        if (need == 0) return Urgency.None;
+        if (need == 0) return RepairUrgency.None;
         var urgency = GetClass(counts);
-        return urgency == Urgency.U2 && physical >= counts.Target ? Urgency.U3 : urgency;
+        return urgency == RepairUrgency.U2 && physical >= counts.Target ? RepairUrgency.U3 : urgency;
     }
 }

@@ -19,5 +19,5 @@ public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online,
 /// <param name="Urgency">The urgency of the need.</param>
 /// <param name="Copies">A verdict for every holder, ordered by node id.</param>
 public sealed record SliceReplicaCount(
-    int Target, int Durable, int Recent, int Online, int Claims, int Need, Urgency Urgency,
+    int Target, int Durable, int Recent, int Online, int Claims, int Need, RepairUrgency Urgency,
     ImmutableArray<ReplicaCountVerdict> Copies);

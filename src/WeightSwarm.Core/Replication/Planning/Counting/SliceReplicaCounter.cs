@@ -20,14 +20,14 @@ public sealed class SliceReplicaCounter
     public SliceReplicaCounter(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
     /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
-    public SliceReplicaCount Count(ModelView model, int slice) =>
+    public SliceReplicaCount Count(ModelReplicationSnapshot model, int slice) =>
         ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
 
     /// <summary>
     /// Counts the replicas of one model slice and explains, in node id order, whether each node that stores or fetches
     /// it counts.
     /// </summary>
-    public SliceReplicaCount Explain(ModelView model, int slice)
+    public SliceReplicaCount Explain(ModelReplicationSnapshot model, int slice)
     {
         var tally = GetModelTally(model);
         var count = tally.Count(slice, withOwnClaim: true);
@@ -35,19 +35,19 @@ public sealed class SliceReplicaCounter
     }
 
     /// <summary>Counts the replicas of one model slice. To count many, reuse one instance instead.</summary>
-    public static SliceReplicaCount Count(ModelView model, int slice, SwarmView view, Instant now) =>
+    public static SliceReplicaCount Count(ModelReplicationSnapshot model, int slice, SwarmView view, Instant now) =>
         new SliceReplicaCounter(view, now).Count(model, slice);
 
-    /// <inheritdoc cref="Count(ModelView, int, SwarmView, Instant)"/>
-    public static SliceReplicaCount Explain(ModelView model, int slice, SwarmView view, Instant now) =>
+    /// <inheritdoc cref="Count(ModelReplicationSnapshot, int, SwarmView, Instant)"/>
+    public static SliceReplicaCount Explain(ModelReplicationSnapshot model, int slice, SwarmView view, Instant now) =>
         new SliceReplicaCounter(view, now).Explain(model, slice);
 
     internal PlannerNodeTable Nodes => _nodes;
 
-    internal SliceReplicaTally TallySlice(ModelView model, int slice) =>
+    internal SliceReplicaTally TallySlice(ModelReplicationSnapshot model, int slice) =>
         GetModelTally(model).Count(slice, withOwnClaim: true);
 
-    private ModelReplicaCounter GetModelTally(ModelView model)
+    private ModelReplicaCounter GetModelTally(ModelReplicationSnapshot model)
     {
         if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelReplicaCounter(_nodes, model);
         return _tally;

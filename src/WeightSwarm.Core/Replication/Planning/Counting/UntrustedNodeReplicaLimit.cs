@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// replicas are never displaced. The limit also applies to announced fetches, so these cannot keep a trusted node from
 /// fetching the slice. </para>
 /// </summary>
-internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelView model, int target)
+internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelReplicationSnapshot model, int target)
 {
     private int _slice, _counted, _established;
     private int? _max;

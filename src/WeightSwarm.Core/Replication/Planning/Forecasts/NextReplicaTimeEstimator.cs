@@ -29,7 +29,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     private readonly SliceReplicaCounter _counter = new(view, now);
 
     /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
-    public NextReplicaTimeEstimate? Estimate(ModelView model)
+    public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
     {
         var counts = Enumerable.Range(0, model.Entry.Slices).Select(slice => _counter.Count(model, slice)).ToList();
         var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
@@ -43,7 +43,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
             : EstimateStart(model, counts[worst[0]], bytes);
     }
 
-    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<SliceFetchClaim> claims, long bytes)
+    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<SliceFetchAnnouncement> claims, long bytes)
     {
         var done = claims.Sum(claim => entry.GetSliceBytes(claim.Slice) * claim.ProgressPercent / 100);
         var tookMs = now.MonotonicMs - claims.Min(claim => claim.StartedMs);
@@ -55,7 +55,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// Estimates when a fetch will start, from the delays that nodes observe after startup and before they act on a
     /// missing replica.
     /// </summary>
-    private NextReplicaTimeEstimate EstimateStart(ModelView model, SliceReplicaCount count, long bytes)
+    private NextReplicaTimeEstimate EstimateStart(ModelReplicationSnapshot model, SliceReplicaCount count, long bytes)
     {
         var timings = view.Policy.Timings;
         var waits = timings.GetAcquireDelays(count.Urgency);

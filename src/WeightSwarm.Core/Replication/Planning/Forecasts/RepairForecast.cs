@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="BytesToCopy">Bytes that will be copied.</param>
 /// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
 public sealed record ModelRepairForecast(
-    Entry Entry, int Target, int Copies, int Repaired, Risk Risk, long BytesToCopy, long BytesUnplaced);
+    Entry Entry, int Target, int Copies, int Repaired, ModelLossRisk Risk, long BytesToCopy, long BytesUnplaced);
 
 /// <summary>
 /// Predicts the outcome of all pending repairs by applying the planner's rules to every node, ignoring time. Replicas
@@ -46,7 +46,7 @@ internal sealed class RepairForecast
         public ModelReplicaCounter Tally => tally;
         public int Slice => slice;
         public bool IsAddition => isAddition;
-        public Urgency Urgency => count.Urgency;
+        public RepairUrgency Urgency => count.Urgency;
         public int Online => count.Counts.Online;
         public int Copies { get; set; } = count.Counts.Durable;
         public int Remaining { get; set; } = count.Need;
@@ -54,9 +54,9 @@ internal sealed class RepairForecast
         public List<int> Placed { get; } = [];
     }
 
-    private sealed class ModelTotals(ModelView model, int slices)
+    private sealed class ModelTotals(ModelReplicationSnapshot model, int slices)
     {
-        public ModelView Model => model;
+        public ModelReplicationSnapshot Model => model;
         public int[] Before { get; } = new int[slices];
         public int[] After { get; } = new int[slices];
         public long Copied { get; set; }
@@ -79,7 +79,7 @@ internal sealed class RepairForecast
         return [.. allTotals.Select(ToForecast)];
     }
 
-    private ModelTotals CollectNeeds(ModelView model, List<(SliceNeed, ModelTotals)> needs)
+    private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceNeed, ModelTotals)> needs)
     {
         var tally = new ModelReplicaCounter(_nodes, model);
         var totals = new ModelTotals(model, model.Entry.Slices);

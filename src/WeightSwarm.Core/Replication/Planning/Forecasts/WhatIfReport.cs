@@ -25,8 +25,8 @@ public sealed record WhatIfSimulationTotals(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));
 
     internal static WhatIfSimulationTotals FromForecasts(ImmutableArray<ModelRepairForecast> models) => new(
-        models.Count(m => m.Risk == Risk.Thin), models.Count(m => m.Risk == Risk.Endangered),
-        models.Count(m => m.Risk == Risk.Critical), models.Count(m => m.Risk == Risk.Lost),
+        models.Count(m => m.Risk == ModelLossRisk.Thin), models.Count(m => m.Risk == ModelLossRisk.Endangered),
+        models.Count(m => m.Risk == ModelLossRisk.Critical), models.Count(m => m.Risk == ModelLossRisk.Lost),
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
 }
 

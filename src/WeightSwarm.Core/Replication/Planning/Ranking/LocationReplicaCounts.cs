@@ -48,7 +48,7 @@ internal sealed class LocationReplicaCounts
     private readonly int[] _copies, _marks;
     private int _mark, _target, _maxInSystem, _maxInCountry;
 
-    private LocationReplicaCounts(NodeView[] nodes)
+    private LocationReplicaCounts(NetworkMemberSnapshot[] nodes)
     {
         var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
         _systems = [.. nodes.Select(n => GetOrAddNumber(n.Asn == 0 ? "" : FormatAsn(n.Asn), numbers))];
@@ -58,7 +58,7 @@ internal sealed class LocationReplicaCounts
     }
 
     /// <summary>Creates the counts, or returns null if no node reports a location.</summary>
-    public static LocationReplicaCounts? FromNodes(NodeView[] nodes) =>
+    public static LocationReplicaCounts? FromNodes(NetworkMemberSnapshot[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
 
     public static string FormatAsn(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");

@@ -18,7 +18,7 @@ internal static class FetchCancellationRule
     /// that <paramref name="tally"/> counted, and the count must exclude this node's fetch.
     /// </summary>
     public static string? FindCancelReason(
-        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchClaim claim,
+        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchAnnouncement claim,
         LocalPlannerInput own)
     {
         if (claim.ProgressPercent >= NoCancelPercent) return null;
@@ -38,7 +38,8 @@ internal static class FetchCancellationRule
     /// Returns a reason to cancel the fetch if this node's failure domain already has a counted replica or a
     /// higher-ranked fetch.
     /// </summary>
-    private static string? FindDomainConflict(PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchClaim claim)
+    private static string? FindDomainConflict(
+        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchAnnouncement claim)
     {
         if (nodes.Self < 0) return null;
         foreach (var domain in nodes.Domains[nodes.Self])
@@ -54,12 +55,13 @@ internal static class FetchCancellationRule
     }
 
     /// <summary>Returns this node's announcement that it is fetching a model slice, as peers will see it.</summary>
-    public static SliceFetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
+    public static SliceFetchAnnouncement GetOwnClaim(
+        PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;
         for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
             if (claims[i].Node == nodes.View.Self)
                 return claims[i];
-        return new SliceFetchClaim(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
+        return new SliceFetchAnnouncement(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
     }
 }

@@ -21,7 +21,7 @@ internal sealed record ReplicaDeficit
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
 
-    public Urgency Urgency => Tally.Urgency;
+    public RepairUrgency Urgency => Tally.Urgency;
 
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;

@@ -18,7 +18,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     private readonly List<SliceNeed> _needs = [];
 
     private readonly record struct SliceNeed(
-        ModelReplicaCounter Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
+        ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
 
     /// <summary>
     /// Adds the current model slice to the allocation if it needs replicas. This applies even if this node has or is
@@ -77,6 +77,6 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>Returns a model slice's repair urgency. Running fetches count as done, to keep it stable.</summary>
-    private static Urgency GetUrgency(SliceReplicaTally count) => count.Urgency == Urgency.U3
-        ? Urgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
+    private static RepairUrgency GetUrgency(SliceReplicaTally count) => count.Urgency == RepairUrgency.U3
+        ? RepairUrgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
 }

@@ -23,7 +23,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// breaker closes, all nodes therefore restart from the confirmation time, staggered rather than all together. </para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
-    PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
+    PlannerNodeTable nodes, LocalPlannerInput own, FetchAnnouncementBudget budget,
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
     ScarceSpaceAllocator? allocation)
 {
@@ -39,13 +39,13 @@ internal sealed class SliceFetchScheduler(
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
 
     /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
-    public List<PlanStep> Decide(List<ReplicaDeficit> deficits)
+    public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
         if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
             allocation?.Apply(deficits);
         deficits.Sort(ReplicaDeficit.Compare);
-        var steps = new List<PlanStep>(deficits.Count);
+        var steps = new List<ReplicationPlanStep>(deficits.Count);
         ReplicaDeficit? previous = null;
         foreach (var deficit in deficits)
         {
@@ -75,13 +75,14 @@ internal sealed class SliceFetchScheduler(
         _reservedInLevel = 0;
     }
 
-    private PlanStep Decide(ReplicaDeficit deficit)
+    private ReplicationPlanStep Decide(ReplicaDeficit deficit)
     {
-        if (deficit.Obstacle is not null) return CreateStep(PlanAction.Blocked, deficit, 0, deficit.Obstacle);
+        if (deficit.Obstacle is not null)
+            return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
-            return CreateStep(PlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+            return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
         if (FindHoldReason(deficit.Urgency) is { } gate)
-            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs, gate);
+            return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, gate);
         return WaitOrTake(deficit);
     }
 
@@ -98,17 +99,17 @@ internal sealed class SliceFetchScheduler(
         return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";
     }
 
-    private string? FindHoldReason(Urgency urgency)
+    private string? FindHoldReason(RepairUrgency urgency)
     {
         if (own.IsCloned) return "another node is using this node's key";
         if (own.InStartupQuiet) return "just started: still discovering peers";
         if (own.Health >= LocalNodeHealthScore.DegradedScore)
             return "this machine is busy or its network is slow: copying is paused";
-        return own.CircuitBreakerOpen && urgency > Urgency.U1
+        return own.CircuitBreakerOpen && urgency > RepairUrgency.U1
             ? "many nodes went offline together: only urgent copies are made" : null;
     }
 
-    private PlanStep WaitOrTake(ReplicaDeficit deficit)
+    private ReplicationPlanStep WaitOrTake(ReplicaDeficit deficit)
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
@@ -123,9 +124,10 @@ internal sealed class SliceFetchScheduler(
         var due = seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs) + turn * waits.StepMs + deficit.JitterMs;
         if (slot <= LastReservingSlot) _reservedInLevel += deficit.Bytes;
         if (now < confirmed)
-            return CreateStep(PlanAction.Wait, deficit, due - now,
-                $"waiting {DurationText.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
-        if (now < due) return CreateStep(PlanAction.Wait, deficit, due - now, DescribeTurn(deficit.Candidates));
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
+                $"waiting {DurationFormatter.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
+        if (now < due)
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(deficit.Candidates));
         return TakeIfAllowed(deficit, slot, key);
     }
 
@@ -145,18 +147,19 @@ internal sealed class SliceFetchScheduler(
         return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
     }
 
-    private PlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
+    private ReplicationPlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
     {
         if (_freeBytes - _reserved < deficit.Bytes)
             return CreateStep(
-                PlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for parts with fewer copies");
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
+                "free space is reserved for parts with fewer copies");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
-            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs,
+            return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
         _freeBytes -= deficit.Bytes;
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
         StillWaiting.Remove(key);
-        return CreateStep(PlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
+        return CreateStep(ReplicationPlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
     }
 
     private static string DescribeNeed(SliceReplicaTally tally)
@@ -167,6 +170,7 @@ internal sealed class SliceFetchScheduler(
             $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
     }
 
-    private static PlanStep CreateStep(PlanAction action, ReplicaDeficit deficit, long dueInMs, string reason) => new(
+    private static ReplicationPlanStep CreateStep(
+        ReplicationPlanAction action, ReplicaDeficit deficit, long dueInMs, string reason) => new(
         action, deficit.Model.ModelId, deficit.Slice, deficit.Urgency, deficit.Bytes, deficit.Score, dueInMs, reason);
 }

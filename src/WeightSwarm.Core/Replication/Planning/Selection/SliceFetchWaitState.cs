@@ -16,17 +16,17 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// last moved up the queue, if later. This node moves up when a node ahead leaves or lets its announced fetch
     /// expire. Restarting the wait then stops many overdue nodes from fetching at once.
     /// </summary>
-    public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
+    public long GetTurnsStartMs(RepairUrgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
     /// <summary>
     /// Returns when the model slice was first seen to need replicas at this urgency, which must have been recorded.
     /// </summary>
-    public long GetSinceMs(Urgency urgency) => (urgency switch
+    public long GetSinceMs(RepairUrgency urgency) => (urgency switch
     {
-        Urgency.U0 => U0,
-        Urgency.U1 => U1,
-        Urgency.U2 => U2,
+        RepairUrgency.U0 => U0,
+        RepairUrgency.U1 => U1,
+        RepairUrgency.U2 => U2,
         _ => U3,
     })!.Value;
 
@@ -41,7 +41,7 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// urgency was first seen. <paramref name="copies"/> counts stored and incoming replicas if space is scarce;
     /// otherwise it is 0.
     /// </summary>
-    public SliceFetchWaitState WithObservation(Urgency urgency, int slot, int copies, long nowMs)
+    public SliceFetchWaitState WithObservation(RepairUrgency urgency, int slot, int copies, long nowMs)
     {
         var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);
         var seen = this with
@@ -52,9 +52,9 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
         };
         return urgency switch
         {
-            Urgency.U0 => seen with { U0 = U0 ?? nowMs },
-            Urgency.U1 => seen with { U1 = U1 ?? nowMs },
-            Urgency.U2 => seen with { U2 = U2 ?? nowMs },
+            RepairUrgency.U0 => seen with { U0 = U0 ?? nowMs },
+            RepairUrgency.U1 => seen with { U1 = U1 ?? nowMs },
+            RepairUrgency.U2 => seen with { U2 = U2 ?? nowMs },
             _ => seen with { U3 = U3 ?? nowMs },
         };
     }

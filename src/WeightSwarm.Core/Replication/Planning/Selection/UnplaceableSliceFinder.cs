@@ -24,7 +24,7 @@ public sealed class UnplaceableSliceFinder
     }
 
     /// <summary>Explains the first slice of the model that no node can store; null if there is none.</summary>
-    public string? Explain(ModelView model)
+    public string? Explain(ModelReplicationSnapshot model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)
             if (Explain(model, slice) is { } why)
@@ -36,7 +36,7 @@ public sealed class UnplaceableSliceFinder
     /// Explains why no node will store a model slice. Returns null if the slice needs no more replicas, has no source
     /// to copy from, or can be stored by some node.
     /// </summary>
-    public string? Explain(ModelView model, int slice)
+    public string? Explain(ModelReplicationSnapshot model, int slice)
     {
         var tally = _counter.TallySlice(model, slice);
         var hasSource = tally.Sources > 0 || (_nodes.Self >= 0 && _nodes.IsHolding(_nodes.Self));
@@ -50,7 +50,7 @@ public sealed class UnplaceableSliceFinder
     }
 
     /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
-    public bool HasCandidate(ModelView model, int slice)
+    public bool HasCandidate(ModelReplicationSnapshot model, int slice)
     {
         _counter.TallySlice(model, slice);
         var obstacles = new ObstacleCounts();

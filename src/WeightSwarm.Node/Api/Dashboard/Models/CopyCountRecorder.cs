@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Records each model's copy count for the history chart on its page.</summary>
 internal sealed partial class CopyCountRecorder(
-    SwarmInbox inbox, Clock clock, NodeStore store, BackgroundFailureHandler failure, ILogger<CopyCountRecorder> log)
+    SwarmCoreWorkQueue inbox, Clock clock, NodeStore store, BackgroundFailureHandler failure,
+    ILogger<CopyCountRecorder> log)
     : BackgroundLoop(failure)
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)

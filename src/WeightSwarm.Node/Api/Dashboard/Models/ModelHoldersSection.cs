@@ -59,7 +59,7 @@ internal static class ModelHoldersSection
         var reason = why.Slices.SelectMany(slice => slice.Copies)
             .FirstOrDefault(copy => copy.NodeId == node && copy is { Counted: false, Claim: false })?.Reason;
         if (holder is { Online: false })
-            return $"{has}; offline for {DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
+            return $"{has}; offline for {DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
                 + (reason is null ? "still counted" : "no longer counted");
         return reason is null ? has : $"{has}; not counted: {reason}";
     }

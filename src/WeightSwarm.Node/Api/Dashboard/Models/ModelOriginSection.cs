@@ -19,7 +19,8 @@ internal static class ModelOriginSection
         {(show.Model.Origin == show.Model.Source
             ? Html.None : RenderFact("Files at", RenderAddress(show.Model.Origin)))}
         {RenderFact(
-            "Last check", origin is null ? "" : $"{DisplayTime.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
+            "Last check",
+            origin is null ? "" : $"{DashboardTimeFormatter.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
         {RenderFact("Licence", show.Model.Licence)}
         {RenderFact("Version", show.Model.Revision)}
         {RenderFact("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
-    NodeStore store, SwarmInbox inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
+    NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
 {
     /// <summary>
     /// The data for a model's page that must be read on the swarm event loop's thread. <c>Handle</c> is how commands
@@ -46,7 +46,7 @@ internal sealed class ModelPage(
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
         return new DashboardPage(found.Name, Html.Of($"""
-            <link rel="stylesheet" href="{PageAssets.GetUrl("model.css")}">
+            <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, found.Places, found.Self)}
             <div class="cards">

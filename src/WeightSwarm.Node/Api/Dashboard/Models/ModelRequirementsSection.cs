@@ -23,7 +23,7 @@ internal static class ModelRequirementsSection
     private static Html Render(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed.State)}</span>
         {(needed.State is "none" or "lost"
-            ? ShellCommandMarkup.Line($"weightswarm add {ShellText.Quote(needed.Model)}") : Html.None)}</li>
+            ? ShellCommandMarkup.Line($"weightswarm add {ShellQuoting.Quote(needed.Model)}") : Html.None)}</li>
         """);
 
     private static string FormatParts(NeededInfo needed) =>

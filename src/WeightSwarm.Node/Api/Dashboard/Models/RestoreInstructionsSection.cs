@@ -11,7 +11,7 @@ internal static class RestoreInstructionsSection
         <section class="card restore" aria-labelledby="restore">
         <h2 id="restore">Restore</h2>
         <p>Restore the model as plain, verified files:</p>
-        {ShellCommandMarkup.Line($"weightswarm restore {ShellText.Quote(name)} FOLDER")}
+        {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(name)} FOLDER")}
         {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
             <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
             """))}

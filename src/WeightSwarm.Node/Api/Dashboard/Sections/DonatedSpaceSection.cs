@@ -39,7 +39,7 @@ internal static class DonatedSpaceSection
 
     private static Html RenderActions(DonationInfo donation, DashboardActionControls change) => Html.Of($"""
         <details><summary>Change</summary>
-        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellText.Quote(donation.Path)}", Html.Of($"""
+        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
             {DashboardActionControls.Hidden("path", donation.Path)}
             {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
             """))}
@@ -47,7 +47,7 @@ internal static class DonatedSpaceSection
         <details><summary>Take back</summary>
         <p>Its copies move to other nodes first, and are deleted here once the new copies have been audited. How
         long that takes depends on those nodes.</p>
-        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellText.Quote(donation.Path)}",
+        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>
         """);

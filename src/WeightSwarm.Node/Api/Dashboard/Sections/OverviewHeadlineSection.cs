@@ -68,19 +68,20 @@ internal static class OverviewHeadlineSection
     private static List<string> GetHeldModelRisks(StatusReply node, HealthReply models)
     {
         var held = node.Reads.Select(read => read.InfoHashV2).ToHashSet();
-        return [.. models.Models.Where(model => held.Contains(model.InfoHashV2)).Select(HeldModelsSection.GetRisk)
-            .OrderBy(HeldModelsSection.GetRiskOrder)];
+        return [.. models.Models.Where(model => held.Contains(model.InfoHashV2)).Select(StoredModelsSection.GetRisk)
+            .OrderBy(StoredModelsSection.GetRiskOrder)];
     }
 
     private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls change, DateTimeOffset now)
     {
         var first = need[0];
+        var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
         return Html.Of($"""
             <li class="{first.Gravity}" data-key="{first.Name} {first.About}">
             <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
             <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
             {(change.IsOwner ? RenderButton(first, change) : Html.None)}
-            <p class="since">{(first.SinceMs == 0 ? "" : $"First seen {DisplayTime.FormatAge(first.SinceMs, now)}")}</p>
+            <p class="since">{since}</p>
             </li>
             """);
     }

@@ -39,7 +39,7 @@ internal static class TransferActivitySection
         <progress max="100" value="{(fetch.Bytes == 0 ? 0 : 100.0 * fetch.BytesDone / fetch.Bytes)}"
             aria-label="{fetch.Name}"></progress>
         <p class="small">{(fetch.WaitsFor.Length > 0 ? $"Waiting: {fetch.WaitsFor}"
-            : fetch.ExpectedMs > 0 ? $"Expected at about {DisplayTime.FormatClock(fetch.ExpectedMs, now)}"
+            : fetch.ExpectedMs > 0 ? $"Expected at about {DashboardTimeFormatter.FormatClock(fetch.ExpectedMs, now)}"
             : $"{ByteSize.Format(fetch.BytesDone)} of {ByteSize.Format(fetch.Bytes)}")}</p></li>
         """);
 
@@ -48,7 +48,8 @@ internal static class TransferActivitySection
     private static string DescribeLimits(LimitsInForce? limits, DateTimeOffset now)
     {
         if (limits is null or { Up: 0, Down: 0, NextChangeMs: 0 }) return "No limit is set.";
-        var until = limits.NextChangeMs == 0 ? "" : $" until {DisplayTime.FormatClock(limits.NextChangeMs, now)}";
+        var until = limits.NextChangeMs == 0
+            ? "" : $" until {DashboardTimeFormatter.FormatClock(limits.NextChangeMs, now)}";
         return (limits.Up, limits.Down) switch
         {
             (0, 0) => $"No limit{until}.",

@@ -27,7 +27,7 @@ internal static class VerificationSection
         if (suspect > 0) return $"{Plural.Format(suspect, "part")} may be damaged; verifying or downloading again.";
         var oldest = reads.Min(read => read.ReadMs);
         return oldest == 0 ? "Verification is in progress; some files have not been checked yet."
-            : $"All verified; oldest check {DisplayTime.FormatAge(oldest, now)}.";
+            : $"All verified; oldest check {DashboardTimeFormatter.FormatAge(oldest, now)}.";
     }
 
     private static string DescribeTestRestore(HealthReply models, bool isTestRunning, DateTimeOffset now)
@@ -36,8 +36,8 @@ internal static class VerificationSection
         var last = models.Models.Where(model => model.LastDrill is not null).MaxBy(model => model.LastDrill.AtMs);
         if (last is null)
             return "None yet. A test restore downloads a model from other nodes, verifies it and deletes it.";
-        var when = DisplayTime.FormatAge(last.LastDrill.AtMs, now);
-        var took = DurationText.Format(TimeSpan.FromMilliseconds(Math.Max(1000, last.LastDrill.Milliseconds)));
+        var when = DashboardTimeFormatter.FormatAge(last.LastDrill.AtMs, now);
+        var took = DurationFormatter.Format(TimeSpan.FromMilliseconds(Math.Max(1000, last.LastDrill.Milliseconds)));
         return last.LastDrill.Ok ? $"{last.Name} was restored successfully {when}, in {took}."
             : $"{last.Name} could not be restored {when}: {last.LastDrill.Outcome}.";
     }

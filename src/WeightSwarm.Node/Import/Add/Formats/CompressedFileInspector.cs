@@ -42,7 +42,7 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
             ? new GZipStream(packed, CompressionMode.Decompress) : new ZLibStream(packed, CompressionMode.Decompress);
         try
         {
-            return ChunkParserRunner.Run(stream, parser, MaxInflated, cancellation);
+            return StreamingParserRunner.Run(stream, parser, MaxInflated, cancellation);
         }
         catch (InvalidDataException)
         {

@@ -152,7 +152,7 @@ internal sealed class ModelFileInspector(
     private FileInspectionResult InspectPickle(ModelFileKind form, ReadOnlySpan<byte> head)
     {
         var parser = new PickleParser(path, bytes.Length);
-        ChunkParserRunner.Run(
+        StreamingParserRunner.Run(
             bytes, parser, form == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
         // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
         // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
@@ -196,7 +196,8 @@ internal sealed class ModelFileInspector(
 
     private string GetSiblingPath(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
 
-    private void Run(StreamingFileParser parser) => ChunkParserRunner.Run(bytes, parser, bytes.Length, cancellation);
+    private void Run(StreamingFileParser parser) =>
+        StreamingParserRunner.Run(bytes, parser, bytes.Length, cancellation);
 
     private FileInspectionResult CreateTextFinding() =>
         CreateFaultFinding(FormatError.ForFile(path, "it contains text instead; download the actual file"));

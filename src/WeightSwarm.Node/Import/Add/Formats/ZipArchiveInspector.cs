@@ -25,7 +25,7 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
             return CreateFinding(new FormatError(path, bytes.Length,
                 "the file is truncated: the zip archive's central directory is missing"));
         var directory = new ZipDirectoryParser(path, end);
-        ChunkParserRunner.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
+        StreamingParserRunner.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
         if (directory.Error is not null) return CreateFinding(directory.Error);
         if (directory.HasCode)
             _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "has TorchScript code"));
@@ -101,7 +101,7 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
         var maxBytes = member.Method == Stored ? long.MaxValue : _inflateBudget;
         try
         {
-            if (ChunkParserRunner.Run(stream, parser, maxBytes, cancellation)) return null;
+            if (StreamingParserRunner.Run(stream, parser, maxBytes, cancellation)) return null;
             return $"it decompresses to more than {MaxInflated} bytes and was not read in full";
         }
         catch (InvalidDataException e)

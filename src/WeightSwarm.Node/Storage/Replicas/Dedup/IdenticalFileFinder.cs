@@ -22,7 +22,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
             .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
     /// <summary>Returns the donated folders that already have half or more of a model, in identical files.</summary>
-    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
+    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ValidatedModelMetadata content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
         return

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// away: the network counts them like those of an offline node, never as lost.
 /// </summary>
 internal sealed partial class DonatedReplicaLoader(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmInbox inbox,
+    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
 {
@@ -28,7 +28,7 @@ internal sealed partial class DonatedReplicaLoader(
     /// <summary>Loads a model that is not loaded. Does nothing if no donation has a folder for it.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     /// <exception cref="IOException">A folder cannot be read.</exception>
-    public async Task LoadAsync(ModelContent content, CancellationToken stopping)
+    public async Task LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
         if (table.Models.ContainsKey(model)) return;
@@ -82,7 +82,7 @@ internal sealed partial class DonatedReplicaLoader(
     }
 
     /// <summary>Returns the path of a file in a folder that this process may not read; null if there is none.</summary>
-    public static Task<string?> FindUnreadableAsync(ModelContent content, ReplicaFolder folder) => Task.Run(
+    public static Task<string?> FindUnreadableAsync(ValidatedModelMetadata content, ReplicaFolder folder) => Task.Run(
         () => folder.Files.All.Where(file => file.Pieces > 0)
             .Select(file => Path.Combine(folder.SaveFolder, content.Metainfo.Name, file.Path))
             .FirstOrDefault(FileAccessCheck.IsReadDenied));
@@ -113,7 +113,7 @@ internal sealed partial class DonatedReplicaLoader(
     /// <summary>
     /// Loads a model, by default with its stored metadata. If that fails, logs why and stops advertising the model.
     /// </summary>
-    public async Task TryLoadAsync(Hash256 model, ModelContent? content, CancellationToken stopping)
+    public async Task TryLoadAsync(Hash256 model, ValidatedModelMetadata? content, CancellationToken stopping)
     {
         content ??= store.Entries.Get(model) is { } entry ? ModelMetadataProvider.Read(store.Content, entry).Content
             : null;
@@ -132,7 +132,7 @@ internal sealed partial class DonatedReplicaLoader(
         }
     }
 
-    private async Task<OpenedFolder?> TryOpenAsync(ModelContent content, LocalModelFolder local)
+    private async Task<OpenedFolder?> TryOpenAsync(ValidatedModelMetadata content, LocalModelFolder local)
     {
         var (key, donation) = (local.Key, local.Donation!.Value);
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
@@ -157,7 +157,7 @@ internal sealed partial class DonatedReplicaLoader(
     }
 
     /// <summary>Assigns each slice to the folder that has the best record of it.</summary>
-    private LocalReplica CreateReplica(ModelContent content, List<OpenedFolder> opened)
+    private LocalReplica CreateReplica(ValidatedModelMetadata content, List<OpenedFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.
         var available = (opened.Count == 1 ? [] : ledger.GetStatus())

@@ -10,7 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class NewReplicaPreparer(
-    SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table, SlicePlacer placer,
+    SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table,
+    SlicePlacer placer,
     DonatedReplicaLoader loader, ModelCatalogueStatusLookup listings, ILogger<NewReplicaPreparer> log)
 {
     // Slices waiting for their model's metadata.
@@ -54,7 +55,8 @@ internal sealed partial class NewReplicaPreparer(
     /// Returns a model's replica, creating it if necessary in the donated folder with the most space. Returns null if
     /// none has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
     /// </summary>
-    public async Task<LocalReplica?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
+    public async Task<LocalReplica?> OpenAsync(
+        ValidatedModelMetadata content, long sliceBytes, CancellationToken stopping)
     {
         // The owner may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
@@ -71,7 +73,7 @@ internal sealed partial class NewReplicaPreparer(
         {
             var (entry, holders) = await inbox.QueryAsync(core => (
                 core?.View?.Find(model)?.Entry,
-                ModelSourcePeers.GetHolders(core, model)), stopping);
+                ModelSourcePeerFinder.GetHolders(core, model)), stopping);
             var (content, problem) = entry is null
                 ? (null, "the entry is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// verified as from any peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class OriginFallbackManager(
-    SwarmInbox inbox, DownloadOriginTracker origins, WebSeedProxyServer shim, TorrentEngineHost host,
+    SwarmCoreWorkQueue inbox, DownloadOriginTracker origins, WebSeedProxyServer shim, TorrentEngineHost host,
     SliceFetcher fetcher)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
@@ -43,8 +43,8 @@ internal sealed class OriginFallbackManager(
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new DownloadOriginWebSeed(origins, shim, host.Engine);
         var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
-            ModelSourcePeers.GetScarceSlices(core, replica.Entry.ModelId),
-            ModelSourcePeers.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
+            ModelSourcePeerFinder.GetScarceSlices(core, replica.Entry.ModelId),
+            ModelSourcePeerFinder.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
         var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;

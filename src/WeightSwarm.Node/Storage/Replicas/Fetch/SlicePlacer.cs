@@ -20,7 +20,7 @@ internal sealed class SlicePlacer(
     /// Chooses a donation with <paramref name="bytes"/> free, preferring those that have the model's files. If all are
     /// full, empties trash to make space, which may unload the model. Returns null if that is not enough.
     /// </summary>
-    public async Task<Guid?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
+    public async Task<Guid?> ChooseDonationAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
         var excluded = table.ListUnavailableDonations(model);
@@ -63,7 +63,8 @@ internal sealed class SlicePlacer(
     }
 
     /// <summary>Creates and records a model's folder in a donation; null, with a warning, on failure.</summary>
-    public async Task<ReplicaFolder?> CreateFolderAsync(ModelContent content, Guid donation, CancellationToken stopping)
+    public async Task<ReplicaFolder?> CreateFolderAsync(
+        ValidatedModelMetadata content, Guid donation, CancellationToken stopping)
     {
         if (ledger.GetStatus(donation) is not { IsWritable: true } status) return null;
         var model = content.Entry.ModelId;

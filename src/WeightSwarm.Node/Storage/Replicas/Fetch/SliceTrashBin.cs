@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// the space. Verified data is otherwise deleted only at the owner's request, or after a move to another donation.
 /// </summary>
 internal sealed partial class SliceTrashBin(
-    NodeStore store, DonationLedger ledger, SwarmInbox inbox, ReplicaTable table, DonatedDataEraser eraser,
+    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, ReplicaTable table, DonatedDataEraser eraser,
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
@@ -119,7 +119,7 @@ internal sealed partial class SliceTrashBin(
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty : await inbox.QueryAsync(
-            core => ModelSourcePeers.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
+            core => ModelSourcePeerFinder.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
 
     /// <summary>Deletes the partial data of cancelled fetches.</summary>
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)

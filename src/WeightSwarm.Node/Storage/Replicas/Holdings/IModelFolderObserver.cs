@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal interface IModelFolderObserver
 {
     /// <summary>Called once a model's folder exists, before slices in it are reserved or announced.</summary>
-    Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping);
+    Task OnCreatedAsync(ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping);
 
     /// <summary>
     /// Called after a model has been removed from the <see cref="ReplicaTable"/> and before its folder is deleted.

@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// The local replica of a loaded model: its folders, the state of its slices and which pieces are present. Every slice
 /// is assigned to one folder; a missing slice is fetched into the folder that it is assigned to.
 /// </summary>
-internal sealed class LocalReplica(ModelContent content, ImmutableArray<ReplicaFolder> folders, SliceStates slices)
+internal sealed class LocalReplica(
+    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, SliceStates slices)
 {
     private readonly ReplicaFolder[] _folderOfSlice = [.. Enumerable.Repeat(folders[0], content.Entry.Slices)];
     // Slices whose fetch has started since loading. The engine may write to them even after a cancellation.
@@ -26,7 +27,7 @@ internal sealed class LocalReplica(ModelContent content, ImmutableArray<ReplicaF
     /// The model's catalogue entry, manifest and .torrent. Replaced when the entry changes; the slice size never
     /// changes.
     /// </summary>
-    public ModelContent Content { get; set; } = content;
+    public ValidatedModelMetadata Content { get; set; } = content;
 
     public Entry Entry => Content.Entry;
 

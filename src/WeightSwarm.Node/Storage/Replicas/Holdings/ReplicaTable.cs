@@ -60,7 +60,7 @@ internal sealed class ReplicaTable
     /// <summary>
     /// Returns a model's catalogue entry, manifest and .torrent, which audits need; null if the model is not loaded.
     /// </summary>
-    public ModelContent? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
+    public ValidatedModelMetadata? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
         ? replica.Content : null;
 
     public (bool Held, bool Trash) GetSliceState(Hash256 model, int slice)

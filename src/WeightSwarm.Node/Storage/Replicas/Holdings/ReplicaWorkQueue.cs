@@ -38,15 +38,16 @@ internal sealed class ReplicaWorkQueue
 
     internal sealed record EngineEvent(TorrentEvent Event) : Work;
 
-    internal sealed record ContentPrepared(Hash256 Model, ModelContent? Content, string Problem) : Work;
+    internal sealed record ContentPrepared(Hash256 Model, ValidatedModelMetadata? Content, string Problem) : Work;
 
     internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : Work;
 
     internal sealed record Adopt(
-        ModelContent Content, string SourceFolder, ImmutableArray<InPlaceFileStamp> Files, SliceSet Slices,
+        ValidatedModelMetadata Content, string SourceFolder, ImmutableArray<InPlaceFileStamp> Files, SliceSet Slices,
         TaskCompletionSource Done) : Work;
 
-    internal sealed record Ingest(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
+    internal sealed record Ingest(
+        ValidatedModelMetadata Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
 
     internal sealed record Reconcile(TaskCompletionSource Done) : Work;
 
@@ -96,7 +97,7 @@ internal sealed class ReplicaWorkQueue
     /// <param name="files">The files as they were when they were hashed.</param>
     /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
-        ModelContent content, string folder, ImmutableArray<InPlaceFileStamp> files, SliceSet? slices = null)
+        ValidatedModelMetadata content, string folder, ImmutableArray<InPlaceFileStamp> files, SliceSet? slices = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(new Adopt(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
@@ -108,7 +109,7 @@ internal sealed class ReplicaWorkQueue
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
     /// BitTorrent engine and recorded in the database.
     /// </summary>
-    public Task IngestAsync(ModelContent content, Guid donation, string folder)
+    public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(new Ingest(content, donation, folder, done));
@@ -169,7 +170,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>
     /// Marks as stale the fetches and deletions of a model (null: all models) that the swarm core has requested so far.
     /// </summary>
-    internal async Task DiscardRequestsAsync(SwarmInbox inbox, Hash256? model, CancellationToken stopping)
+    internal async Task DiscardRequestsAsync(SwarmCoreWorkQueue inbox, Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.
         await inbox.QueryAsync(_ => true, stopping);

@@ -30,7 +30,7 @@ internal static class SliceEraser
     /// <returns>Bytes left on disk because the volume cannot punch holes or the file has other hard links.</returns>
     /// <exception cref="IOException">The deletion failed.</exception>
     public static long Erase(
-        ModelContent content, ModelDiskLayout files, string saveFolder, SliceSet slices, SliceSet kept)
+        ValidatedModelMetadata content, ModelDiskLayout files, string saveFolder, SliceSet slices, SliceSet kept)
     {
         var (metainfo, entry) = (content.Metainfo, content.Entry);
         var root = Path.Combine(saveFolder, metainfo.Name);
@@ -52,7 +52,7 @@ internal static class SliceEraser
 
     /// <summary>Deletes all of a model's files and any folders left empty. Other files are kept.</summary>
     /// <returns>Whether the save folder was removed.</returns>
-    public static bool EraseAll(ModelContent content, ModelDiskLayout files, string saveFolder)
+    public static bool EraseAll(ValidatedModelMetadata content, ModelDiskLayout files, string saveFolder)
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
         if (!Directory.Exists(saveFolder)) return true;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// stops being advertised before it is changed or deleted. A crash therefore never leaves a missing slice advertised.
 /// </summary>
 internal sealed partial class StoredSliceTracker(
-    SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
+    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
     WorkPauseGate gate, DonationGenerationCounter generations, ModelCatalogueStatusLookup listings,
     ILogger<StoredSliceTracker> log)
 {

@@ -36,7 +36,7 @@ internal sealed partial class ChangedFileVerifier(
     /// Starts reading the undecided files, unless a read of that folder is running. One folder at a time.
     /// </summary>
     public void Start(
-        ModelContent content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)
     {
         var stamps = changes.Where(change => IsUndecided(key, change)).Select(change => change.SameSizeStamp!).ToList();
         if (stamps.Count == 0 || !_running.Add(key)) return;
@@ -69,7 +69,7 @@ internal sealed partial class ChangedFileVerifier(
     }
 
     private List<InPlaceFileStamp> FindSame(
-        ModelContent content, LocalModelKey key, List<InPlaceFileStamp> stamps, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelKey key, List<InPlaceFileStamp> stamps, CancellationToken stopping)
     {
         var model = new StoredModelSnapshot(
             key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), key.Folder, SliceSet.Empty,

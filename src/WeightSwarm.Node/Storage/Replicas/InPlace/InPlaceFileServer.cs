@@ -22,7 +22,7 @@ internal sealed partial class InPlaceFileServer(
     private const int MaxListed = 5;
 
     // In-place models of which nothing is currently served because their files changed.
-    private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
+    private readonly SortedDictionary<Hash256, ValidatedModelMetadata> _changed = [];
 
     /// <summary>Starts serving the newly hashed files that the owner added: all of a model's, or only some.</summary>
     /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
@@ -77,7 +77,7 @@ internal sealed partial class InPlaceFileServer(
     }
 
     /// <summary>Resumes serving a model that an earlier run served in place.</summary>
-    public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
+    public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
@@ -151,7 +151,7 @@ internal sealed partial class InPlaceFileServer(
     }
 
     private async Task SyncWithFilesAsync(
-        ModelContent content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
     {
         var key = local.Key;
         var known = table.Models.GetValueOrDefault(key.Model);
@@ -188,7 +188,7 @@ internal sealed partial class InPlaceFileServer(
     /// slices are reported as away instead of lost. Returns those slices.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
-        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
         CancellationToken stopping)
     {
         var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
@@ -226,7 +226,7 @@ internal sealed partial class InPlaceFileServer(
     }
 
     private async Task ServeUnchangedAsync(
-        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
         CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
@@ -253,7 +253,7 @@ internal sealed partial class InPlaceFileServer(
         && !store.Models.Marks.Has(key, ModelFolderFlag.Scan);
 
     private static SliceSet GetUnchangedSlices(
-        ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        ValidatedModelMetadata content, SliceSet verified, ImmutableArray<FileChange> changes) =>
         SliceSet.Create(verified.Slices.Except(changes.SelectMany(
             change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
 
@@ -286,13 +286,13 @@ internal sealed partial class InPlaceFileServer(
         var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
         return !isLinkFolder && Path.Exists(source)
             ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
-            : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
+            : $"Restore the original files, or run `weightswarm unshare {ShellQuoting.Quote(entry.Model)}` to clear " +
                 "this problem";
     }
 
     private static string FormatAdd(Entry entry, string path) =>
-        $"weightswarm add {ShellText.Quote(path)} --name {ShellText.Quote(entry.Model)} " +
-        $"--licence {ShellText.Quote(entry.Licence)}";
+        $"weightswarm add {ShellQuoting.Quote(path)} --name {ShellQuoting.Quote(entry.Model)} " +
+        $"--licence {ShellQuoting.Quote(entry.Licence)}";
 
     [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]
     private partial void LogChanged(string model, string folder, string change);

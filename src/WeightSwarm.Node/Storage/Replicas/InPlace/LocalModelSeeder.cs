@@ -25,7 +25,7 @@ internal sealed class LocalModelSeeder(
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public Task ServeInPlaceAsync(
-        ModelContent content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
     {
         var (key, entry) = (local.Key, content.Entry);
         var saveFolder = InPlaceSeedingFolder.GetSaveFolder(state, key.Model);
@@ -60,7 +60,8 @@ internal sealed class LocalModelSeeder(
         store.Entries.Replace(entry);
     }
 
-    public async Task OnCreatedAsync(ModelContent content, Guid donation, string folder, CancellationToken stopping)
+    public async Task OnCreatedAsync(
+        ValidatedModelMetadata content, Guid donation, string folder, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
     }
@@ -86,7 +87,7 @@ internal sealed class LocalModelSeeder(
     /// be derived from the catalogue entry.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    public ReplicaFolder OpenFolder(ModelContent content, LocalModelKey key, DonatedFolderStatus status)
+    public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
     {
         var (marks, areCut) = (store.Models.Marks, ledger.UsesSliceFiles(status.Donation.Id));
         var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderFlag.Cut) : null;

@@ -22,7 +22,7 @@ internal sealed partial class UnchangedFileRecogniser(
     /// contents differ keep their old values.
     /// </summary>
     public async Task<LocalModelFolder> RecogniseAsync(
-        ModelContent content, LocalModelFolder local, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         var folder = local.Key.Folder;
         var now = local.Files.ToImmutableDictionary(
@@ -42,7 +42,7 @@ internal sealed partial class UnchangedFileRecogniser(
         return known;
     }
 
-    private HashSet<string> FindChanged(ModelContent content, LocalModelFolder local, HashSet<string> paths)
+    private HashSet<string> FindChanged(ValidatedModelMetadata content, LocalModelFolder local, HashSet<string> paths)
     {
         var model = new StoredModelSnapshot(
             local.Key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), local.Key.Folder,

@@ -46,9 +46,9 @@ internal sealed class FolderScan
     /// <summary>The slices whose ranges in this folder the database does not account for.</summary>
     public SliceSet Candidates { get; }
 
-    public long ReadFingerprint() => FolderContents.GetFingerprint(_model);
+    public long ReadFingerprint() => ModelFolderInspector.GetFingerprint(_model);
 
-    public SliceSet FindSlicesWithData() => FolderContents.FindSlicesWithData(_model, Candidates, _includeLinked);
+    public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
 
     /// <summary>Verifies the given slices, and punches filled holes. Stops early if the model is unloaded.</summary>
     public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
@@ -64,10 +64,10 @@ internal sealed class FolderScan
             }
             (isLacking ? incomplete : elsewhere).Add(slice);
             if (Folder.IsWritable)
-                freed += FolderContents.ListRanges(_model, slice).Sum(range => FilledHolePuncher.Punch(
+                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => FilledHolePuncher.Punch(
                     range, isLacking, Replica.WriteLock, () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
         }
-        var duplicates = FolderContents.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);
+        var duplicates = ModelFolderInspector.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);
         return new FolderScanFindings(SliceSet.Create(intact), SliceSet.Create(incomplete), duplicates, freed);
     }
 

@@ -27,7 +27,7 @@ internal sealed class SliceCopier(
         var metainfo = source.Content.Metainfo;
         var (from, to) =
             (new PieceSourceFolder(source.Root, source.Files), new PieceSourceFolder(target.Root, target.Files));
-        var (isBegun, isComplete) = (FolderContents.CountDataBytes(target, slice) > 0, true);
+        var (isBegun, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
         {

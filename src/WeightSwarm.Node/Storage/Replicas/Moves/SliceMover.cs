@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmInbox inbox,
+    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, SlicePlacer placer, SliceTrashBin trash, DonatedDataEraser eraser,
     Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
@@ -118,7 +118,7 @@ internal sealed partial class SliceMover(
             var snapshot = known is null ? null : replica.GetSnapshot(known);
             var needed = await Task.Run(
                 () => slices.ToDictionary(slice => slice, slice => entry.GetSliceBytes(slice)
-                    - (snapshot is null ? 0 : FolderContents.CountDataBytes(snapshot, slice))), stopping);
+                    - (snapshot is null ? 0 : ModelFolderInspector.CountDataBytes(snapshot, slice))), stopping);
             // Nothing is written for slices that the target already serves.
             foreach (var slice in slices.Where(slice => snapshot?.Held.Contains(slice) == true)) needed[slice] = 0;
             await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);

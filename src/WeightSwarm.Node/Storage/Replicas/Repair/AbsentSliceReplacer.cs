@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// While they are reported as away, the planner does not fetch them again. Their files are adopted if the disk returns.
 /// </summary>
 internal sealed class AbsentSliceReplacer(
-    NodeStore store, SwarmInbox inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
+    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
     /// <summary>Gives up on the absent slices that a peer can supply and that fit in an available donation.</summary>
     public async Task UpdateAsync(
@@ -28,7 +28,7 @@ internal sealed class AbsentSliceReplacer(
             var (sinceMs, unobtainable) = await inbox.QueryAsync(
                 core => (
                     core?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == core.Self)?.AwaySinceMs ?? 0,
-                    ModelSourcePeers.GetSlicesNotHeldByPeers(core, entry)),
+                    ModelSourcePeerFinder.GetSlicesNotHeldByPeers(core, entry)),
                 stopping);
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
             var slices = SliceSet.Create(local.Verified.Slices.Intersect(holdings.GetAway(key.Model).Slices)

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// and a lack of file descriptors lose nothing, so only new fetches wait; a broken disk's data is moved elsewhere.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
-    SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
+    SwarmCoreWorkQueue inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace,
     DonatedVolumeMonitor volumes, DonatedReplicaLoader loader, Clock clock, ILogger<DiskErrorHandler> log)
 {

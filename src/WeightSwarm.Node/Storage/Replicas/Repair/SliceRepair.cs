@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// fetched. The owner's own files stop being served but are never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
-    SwarmInbox inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
+    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
     DiskHealthMonitor disks,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
     SliceFlusher flusher, InPlaceFileServer inPlace, SharedFileDamagePropagator shared, DonatedVolumeMonitor volumes,
@@ -150,7 +150,7 @@ internal sealed partial class SliceRepair(
         var model = replica.GetSnapshot(replica.GetFolder(slice));
         if (finding.Bad.All(bad => bad.Fault is PieceFault.HashMismatch or PieceFault.AccessDenied)) return true;
         var bytes = replica.Entry.GetSliceBytes(slice) - await Task.Run(
-            () => FolderContents.CountDataBytes(model, slice));
+            () => ModelFolderInspector.CountDataBytes(model, slice));
         if (bytes <= 0) return true;
         holdings.EndReservation(replica, slice);
         // The recorded usage may still include the data that has gone.
@@ -168,7 +168,7 @@ internal sealed partial class SliceRepair(
         holdings.PublishFailed(folder.Key.Model, finding.Slice);
         if (replica.InPlace) return;
         var unobtainable = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
+            core => ModelSourcePeerFinder.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
         if (!replica.IsShared || unobtainable.Contains(finding.Slice))
             store.Models.Marks.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
     }
@@ -197,7 +197,8 @@ internal sealed partial class SliceRepair(
             $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
             replica.InPlace
                 ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +
-                    $"{ShellText.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Quote(path)}`"
+                    $"{ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add " +
+                    $"{ShellQuoting.Quote(path)}`"
                 : replica.IsShared ? "Other nodes will replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
             replica.Entry.ModelId, replica.InPlace ? null : IsOver);

@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>Delays the daemon's start until the local models are loaded.</summary>
 internal sealed partial class StartupReplicaLoader(
-    NodeStore store, SwarmInbox inbox, ReplicaWorkQueue queue, ILogger<StartupReplicaLoader> log) : IHostedService
+    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ILogger<StartupReplicaLoader> log)
+    : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)
     {

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// everything else is left alone.
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
-    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelMetadataProvider contents,
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmCoreWorkQueue inbox, ModelMetadataProvider contents,
     ReplicaWorkQueue queue, ReplicaTable table, Clock clock, BackgroundFailureHandler failure,
     ILogger<UnrecordedReplicaFinder> log)
     : BackgroundLoop(failure)
@@ -90,7 +90,7 @@ internal sealed partial class UnrecordedReplicaFinder(
             new ReplicaWorkQueue.Rebuild(new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
     }
 
-    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    private async Task<ValidatedModelMetadata?> FindContentAsync(Hash256 model, CancellationToken cancellation)
     {
         var stored = store.Entries.Get(model);
         if (stored is not null && ModelMetadataProvider.Read(store.Content, stored).Content is { } content)
@@ -98,7 +98,8 @@ internal sealed partial class UnrecordedReplicaFinder(
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
         var (listing, holders) = await inbox.QueryAsync(
-            core => (ModelCatalogueStatus.Find(core, model), ModelSourcePeers.GetHolders(core, model)), cancellation);
+            core => (ModelCatalogueStatus.Find(core, model), ModelSourcePeerFinder.GetHolders(core, model)),
+            cancellation);
         return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
     }
 

@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients. Does nothing on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
-    DaemonOptions options, TorrentEngineHost engine, SwarmInbox inbox, ReplicaTable table, ReachabilityTracker reach,
-    Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, ReplicaTable table,
+    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private const string NodesCounter = "dht.dht_nodes";
 

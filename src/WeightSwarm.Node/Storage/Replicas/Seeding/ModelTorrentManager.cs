@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// that time.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
-    TorrentEngineHost host, SwarmInbox inbox, NatConnectBackRequester natHolders, StoredSliceTracker holdings,
+    TorrentEngineHost host, SwarmCoreWorkQueue inbox, NatConnectBackRequester natHolders, StoredSliceTracker holdings,
     V1TorrentSeeder v1Torrents,
     ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
@@ -151,7 +151,7 @@ internal sealed partial class ModelTorrentManager(
     {
         if (!replica.IsShared) return;
         var peers = await inbox.QueryAsync(
-            core => ModelSourcePeers.GetSourceAddresses(core, replica.Entry.ModelId), stopping);
+            core => ModelSourcePeerFinder.GetSourceAddresses(core, replica.Entry.ModelId), stopping);
         foreach (var peer in peers) await Engine.ConnectPeerAsync(replica.Key, peer, stopping);
         await natHolders.CallAsync(replica.Entry.ModelId, Engine, stopping);
     }

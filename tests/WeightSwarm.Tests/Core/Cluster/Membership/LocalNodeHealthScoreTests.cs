@@ -115,6 +115,6 @@ public sealed class LocalNodeHealthScoreTests
         }
         return outputs.OfType<CoreOutput.Persist>().Count(p =>
             p.Record.Kind == RecordKind.Observation && p.Record.Author == bench.Core.Self &&
-            RecordBodies.ReadObservation(p.Record).Down == down);
+            RecordBodyCodec.ReadObservation(p.Record).Down == down);
     }
 }

@@ -29,7 +29,8 @@ public sealed class FetchClaimReputationTests
         _views.OnAccepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
         var entry = EntryValue("org/model") with { ModelId = _model };
         _views.OnAccepted(
-            CreateSigned(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, 1), _now);
+            CreateSigned(Alice, RecordKind.Entry, _model.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, 1),
+            _now);
         foreach (var key in (SimKey[])[Alice, Bob])
             _views.OnAccepted(CreateSigned(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
     }
@@ -138,7 +139,7 @@ public sealed class FetchClaimReputationTests
         var planner = new ReplicationPlanner();
         Assert.Empty(
             planner.Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now)
-                .Steps.Where(s => s.Action != PlanAction.Keep));
+                .Steps.Where(s => s.Action != ReplicationPlanAction.Keep));
 
         var breakers = Enumerable.Range(2, 5).Select(SwarmFixture.Id)
             .Select(id => KeyValuePair.Create(id, view.Nodes[id] with { BreaksClaims = true }));
@@ -147,7 +148,7 @@ public sealed class FetchClaimReputationTests
         Assert.Contains("first in line", step.Reason, StringComparison.Ordinal);
         var taken = Assert.Single(
             planner.Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now.Plus(step.DueInMs)).Steps);
-        Assert.Equal(PlanAction.Take, taken.Action);
+        Assert.Equal(ReplicationPlanAction.Take, taken.Action);
     }
 
     private void BreakThreeClaims()
@@ -167,7 +168,7 @@ public sealed class FetchClaimReputationTests
         Publish(key, RecordKind.Claim, slice, new V1.Claim { Cancelled = true });
 
     private void Publish(SimKey key, RecordKind kind, int slice, Google.Protobuf.IMessage body) => _views.OnAccepted(
-        CreateSigned(key, kind, RecordBodies.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
+        CreateSigned(key, kind, RecordBodyCodec.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
 
     private void Hold(SimKey key, int slices) => _views.OnAccepted(
         CreateSigned(key, RecordKind.Holding, _model.ToArray(), new V1.Holding
@@ -175,7 +176,7 @@ public sealed class FetchClaimReputationTests
             Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(slices).ToBitmap()),
         }, 400 * Day, ++_seq), _now);
 
-    private SliceFetchClaim GetOnlyClaim() => Assert.Single(BuildView().Models.Single().Claims);
+    private SliceFetchAnnouncement GetOnlyClaim() => Assert.Single(BuildView().Models.Single().Claims);
 
     private bool BreaksClaims(SimKey key) => BuildView().Nodes[new NodeId(key.Id.Hash)].BreaksClaims;
 

@@ -12,13 +12,13 @@ namespace WeightSwarm.Tests.Core.Common.Policies;
 /// <summary>Who may publish catalogue records, and how a new charter affects existing records.</summary>
 public sealed class CuratorRecordTests
 {
-    private readonly RecordSet _set = new(Network, Alice);
+    private readonly GossipRecordSet _set = new(Network, Alice);
 
     [Fact]
     public void Charter_WithCurators_RoundTripsThroughRecord()
     {
         var curator = Curator(Alice, "org/", 5, 1L << 40);
-        var charter = RecordBodies.MapCharter(Charter(Founder, Policy.Default, curator));
+        var charter = RecordBodyCodec.MapCharter(Charter(Founder, Policy.Default, curator));
         Assert.Equal(("org/", 5L, 1L << 40, Alice.Id), (
             charter.Curators[0].Scope, charter.Curators[0].ExpiresMs, charter.Curators[0].BudgetBytes,
             charter.Curators[0].Key));
@@ -39,7 +39,7 @@ public sealed class CuratorRecordTests
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(hers, Now));
         // Backdating an entry to before the revocation does not help.
         var backdated = CreateSigned(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
-            RecordBodies.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
+            RecordBodyCodec.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(backdated, Now));
     }
 
@@ -57,7 +57,7 @@ public sealed class CuratorRecordTests
     {
         const int total = CatalogueProposal.MaxPerProposer + 5;
         var all = Enumerable.Range(1, total).Select(n => CreateProposal(Alice, n)).ToList();
-        var other = new RecordSet(Network, Alice);
+        var other = new GossipRecordSet(Network, Alice);
         foreach (var record in all) OfferAndTrim(_set, record);
         foreach (var record in Enumerable.Reverse(all)) OfferAndTrim(other, record);
         var newest = all.Skip(5).Select(r => r.Id).Order().ToList();
@@ -85,28 +85,28 @@ public sealed class CuratorRecordTests
         Assert.Equal(AddRecordResult.Malformed, _set.Offer(
             CreateSigned(Alice, RecordKind.Proposal, subject, new V1.Proposal { Note = "nothing" }), Now));
         Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
-            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry with { Active = false }, "")), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodyCodec.MapProposal(entry with { Active = false }, "")), Now));
         Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
-            Alice, RecordKind.Proposal, new byte[32], RecordBodies.MapProposal(entry, "")), Now));
+            Alice, RecordKind.Proposal, new byte[32], RecordBodyCodec.MapProposal(entry, "")), Now));
         Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
-            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, new string('x', 257))), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodyCodec.MapProposal(entry, new string('x', 257))), Now));
         Assert.Equal(AddRecordResult.TooLongLived, _set.Offer(CreateSigned(
-            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, ""), 91 * Day), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodyCodec.MapProposal(entry, ""), 91 * Day), Now));
     }
 
     private static Record CreateProposal(SimKey key, int number)
     {
         var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
-        var body = RecordBodies.MapProposal(entry, "please");
+        var body = RecordBodyCodec.MapProposal(entry, "please");
         return CreateSigned(key, RecordKind.Proposal, model.ToArray(), body, seq: (ulong)number);
     }
 
     private static Record CreateRefusal(SimKey key, string model) => CreateSigned(
-        key, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(Hash256.Compute("model"u8), Bob.Id),
+        key, RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(Hash256.Compute("model"u8), Bob.Id),
         new V1.Refusal { Model = model, Reason = "not open" });
 
-    private static void OfferAndTrim(RecordSet set, Record record)
+    private static void OfferAndTrim(GossipRecordSet set, Record record)
     {
         if (set.Offer(record, Now) == AddRecordResult.Accepted) set.DropOldProposals(record);
     }

@@ -97,9 +97,9 @@ public sealed class CatalogueStorageBudgetCheckerTests
         var own = SwarmFixture.CreateSituation(freeBytes: old.GetSliceBytes(0));
         var planner = new ReplicationPlanner();
         var now = SwarmFixture.Now;
-        List<PlanStep> taken = [];
+        List<ReplicationPlanStep> taken = [];
         for (var second = 0; second < 60 && taken.Count == 0; second++, now = now.Plus(1000))
-            taken.AddRange(planner.Plan(view, own, now).Steps.Where(s => s.Action == PlanAction.Take));
+            taken.AddRange(planner.Plan(view, own, now).Steps.Where(s => s.Action == ReplicationPlanAction.Take));
         Assert.Equal([old.ModelId], taken.Select(s => s.Model));
     }
 
@@ -111,7 +111,7 @@ public sealed class CatalogueStorageBudgetCheckerTests
         var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
         entry = change is null ? entry : change(entry);
-        return CreateSigned(key, RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
+        return CreateSigned(key, RecordKind.Entry, model.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, seq);
     }
 
     private void Accept(Record record) => _views.OnAccepted(record, Now);

@@ -32,7 +32,7 @@ public sealed class EntryFactsTests : IDisposable
     [Fact]
     public void Facts_RoundTripThroughRecord()
     {
-        var read = RecordBodies.MapEntry(CreateRecord(RecordBodies.MapEntry(CreateEntry(_facts)))).Facts!;
+        var read = RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(_facts)))).Facts!;
         Assert.Equal(_facts.Dtypes.AsEnumerable(), read.Dtypes);
         Assert.Equal(_facts.Hazards.AsEnumerable(), read.Hazards);
         Assert.Equal(_facts.Missing.AsEnumerable(), read.Missing);
@@ -47,20 +47,20 @@ public sealed class EntryFactsTests : IDisposable
     [Fact]
     public void Missing_FromAnotherImplementation_IsSanitised()
     {
-        var body = RecordBodies.MapEntry(CreateEntry(_facts));
+        var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
         body.Facts.Missing.Clear();
         body.Facts.Missing.AddRange(["../x", "\u001b[31m", "", "a", .. Enumerable.Repeat(new string('b', 200), 20)]);
         var record = CreateRecord(body);
-        Assert.True(RecordBodies.IsWellFormed(record));
+        Assert.True(RecordBodyCodec.IsWellFormed(record));
         Assert.Equal(
             ["a", .. Enumerable.Repeat(new string('b', 200), 5)],
-            RecordBodies.MapEntry(record).Facts!.Missing.AsEnumerable());
+            RecordBodyCodec.MapEntry(record).Facts!.Missing.AsEnumerable());
     }
 
     [Fact]
     public void Needed_FromAnotherImplementation_IsSanitised()
     {
-        var body = RecordBodies.MapEntry(CreateEntry(_facts));
+        var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
         body.Facts.Needed.Clear();
         foreach (var name in new[] { "/etc/passwd", "\u001b[31m", "", "a/b" })
             body.Facts.Needed.Add(new V1.NeededModel { Model = name, Parts = { "No Label", "vae", "vae" } });
@@ -70,8 +70,8 @@ public sealed class EntryFactsTests : IDisposable
             Enumerable.Repeat(new V1.NeededModel { Model = longName, Parts = { "code" } }, 20));
         body.Facts.MadeFrom.AddRange(Enumerable.Repeat("a/d", 90));
         var record = CreateRecord(body);
-        Assert.True(RecordBodies.IsWellFormed(record));
-        var related = RecordBodies.MapEntry(record).Facts!.Related;
+        Assert.True(RecordBodyCodec.IsWellFormed(record));
+        var related = RecordBodyCodec.MapEntry(record).Facts!.Related;
         Assert.Equal("a/b", related.Needed[0].Model);
         Assert.Equal(["vae"], related.Needed[0].Parts.AsEnumerable());
         Assert.Equal(6, related.Needed.Length);
@@ -80,7 +80,7 @@ public sealed class EntryFactsTests : IDisposable
 
     [Fact]
     public void Facts_OfAnOlderEntry_AreNull() =>
-        Assert.Null(RecordBodies.MapEntry(CreateRecord(RecordBodies.MapEntry(CreateEntry(null)))).Facts);
+        Assert.Null(RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(null)))).Facts);
 
     [Fact]
     public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
@@ -114,16 +114,16 @@ public sealed class EntryFactsTests : IDisposable
             Missing = [.. Enumerable.Repeat(new string('m', 128), 8)],
         };
         var entry = CreateEntry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
-        var record = CreateRecord(RecordBodies.MapEntry(entry));
-        Assert.True(RecordBodies.IsWellFormed(record));
+        var record = CreateRecord(RecordBodyCodec.MapEntry(entry));
+        Assert.True(RecordBodyCodec.IsWellFormed(record));
         Assert.InRange(record.Bytes.Length, 12_000, RecordEnvelopeCodec.MaxBytes);
     }
 
     private bool IsWellFormedAfter(Action<V1.Facts> change)
     {
-        var body = RecordBodies.MapEntry(CreateEntry(_facts));
+        var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
         change(body.Facts);
-        return RecordBodies.IsWellFormed(CreateRecord(body));
+        return RecordBodyCodec.IsWellFormed(CreateRecord(body));
     }
 
     private Record CreateRecord(IMessage body) => RecordEnvelopeCodec.Write(

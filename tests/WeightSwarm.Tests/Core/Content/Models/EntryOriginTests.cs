@@ -14,20 +14,21 @@ public sealed class EntryOriginTests
     private const string Url = "https://hub.example/org/model/resolve/1/";
 
     [Fact]
-    public void Origin_RoundTripsThroughRecord() => Assert.Equal(Url, RecordBodies.MapEntry(CreateRecord(Url)).Origin);
+    public void Origin_RoundTripsThroughRecord() =>
+        Assert.Equal(Url, RecordBodyCodec.MapEntry(CreateRecord(Url)).Origin);
 
     [Fact]
     public void IsWellFormed_OriginBeyondItsLimits_IsFalse()
     {
-        Assert.True(RecordBodies.IsWellFormed(CreateRecord("")));
-        Assert.True(RecordBodies.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength, 'a'))));
-        Assert.False(RecordBodies.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength + 1, 'a'))));
-        Assert.False(RecordBodies.IsWellFormed(CreateRecord("https://h.example/\u001b[31m/")));
+        Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord("")));
+        Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength, 'a'))));
+        Assert.False(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength + 1, 'a'))));
+        Assert.False(RecordBodyCodec.IsWellFormed(CreateRecord("https://h.example/\u001b[31m/")));
     }
 
     [Fact]
     public void IsWellFormed_OriginWithUnknownScheme_IsTrue() =>
-        Assert.True(RecordBodies.IsWellFormed(CreateRecord("ipfs://bafy/")));
+        Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord("ipfs://bafy/")));
 
     private static Record CreateRecord(string origin)
     {
@@ -35,6 +36,6 @@ public sealed class EntryOriginTests
         var entry = TestRecords.EntryValue("org/model") with { Origin = origin };
         return RecordEnvelopeCodec.Write(
             key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, entry.ModelId.ToArray(),
-            RecordBodies.MapEntry(entry), 1, 1, 1000);
+            RecordBodyCodec.MapEntry(entry), 1, 1, 1000);
     }
 }

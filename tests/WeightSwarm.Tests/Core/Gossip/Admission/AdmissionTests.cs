@@ -229,7 +229,7 @@ public sealed class AdmissionTests
     public void UnknownAuthors_AreChargedOnlyForAcceptedRecords()
     {
         var (budget, limits) =
-            (new AuthorRateLimiter(), AdmissionLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
+            (new AuthorRateLimiter(), GossipRateLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

@@ -48,7 +48,7 @@ public sealed class ShardedCoreTests
 
     private bool Has(Record record) => _bench.Core.Records.Any(r => r.Id == record.Id);
 
-    private static V1.Reconcile CreateOpening(uint scope, RecordIndex index)
+    private static V1.Reconcile CreateOpening(uint scope, RecordReconciliationIndex index)
     {
         var opening = new RecordSetReconciler(index).Start(9, new byte[16]);
         opening.Scope = scope;
@@ -69,7 +69,7 @@ public sealed class ShardedCoreTests
         _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 0)));
         var own = _bench.Ticks(500).OfType<CoreOutput.Persist>().Select(p => p.Record)
             .Last(r => r.Kind == RecordKind.Node && r.Author == _bench.Core.Self);
-        Assert.Equal([(uint)AssignedBucket], RecordBodies.ReadNode(own).Buckets);
+        Assert.Equal([(uint)AssignedBucket], RecordBodyCodec.ReadNode(own).Buckets);
     }
 
     [Fact]
@@ -171,7 +171,8 @@ public sealed class ShardedCoreTests
         Shard(session);
         _bench.Ticks(2_000);
         var answer = GetFramesTo(
-            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(0, new RecordIndex()) }), session)
+            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(0, new RecordReconciliationIndex()) }),
+            session)
             .Single(f => f.Reconcile is not null).Reconcile;
         Assert.Equal((true, 0, 0u), (answer.Answer, answer.Ranges.Count, answer.Scope));
         Assert.Contains(
@@ -213,14 +214,16 @@ public sealed class ShardedCoreTests
         _bench.Frame(session, Push(records));
         var all = _bench.Core.Records.Where(r => CatalogueShard.Compute(r, Bits) == (int)scope - 2).ToList();
         var frames = GetFramesTo(
-            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordIndex()) }), session);
+            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordReconciliationIndex()) }),
+            session);
         Assert.Equal(all.Select(r => r.Id).Order(), frames.SelectMany(f => f.Push?.Envelopes ?? [])
             .Select(e => RecordEnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id).Order());
         // A second reconciliation reflects the changes since the first.
         var later = CreateHolding(0, 10);
         _bench.Frame(session, Push(later));
         var again = GetFramesTo(
-            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordIndex()) }), session);
+            _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordReconciliationIndex()) }),
+            session);
         Assert.Equal(all.Count + (scope == 2 ? 1 : 0), again.Sum(f => f.Push?.Envelopes.Count ?? 0));
     }
 
@@ -228,7 +231,8 @@ public sealed class ShardedCoreTests
     public void Reconcile_InvalidScope_IsViolation()
     {
         var session = _bench.OpenLink(2);
-        var outputs = _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(1026, new RecordIndex()) });
+        var outputs = _bench.Frame(
+            session, new V1.Frame { Reconcile = CreateOpening(1026, new RecordReconciliationIndex()) });
         Assert.NotNull(GetCloseReason(outputs, session));
         Assert.Equal(1, _bench.Core.Violations[ProtocolViolation.Malformed]);
     }
@@ -239,15 +243,15 @@ public sealed class ShardedCoreTests
     [InlineData(false, new uint[] { 5, 5 })]
     [InlineData(false, new uint[] { 6, 5 })]
     public void NodeRecord_Buckets_MustAscendAndBeInRange(bool valid, uint[] buckets) =>
-        Assert.Equal(valid, RecordBodies.IsWellFormed(CreateMemberRecord(9, 1, buckets)));
+        Assert.Equal(valid, RecordBodyCodec.IsWellFormed(CreateMemberRecord(9, 1, buckets)));
 
     [Fact]
     public void NodeRecord_With65Buckets_IsMalformed()
     {
         Assert.True(
-            RecordBodies.IsWellFormed(CreateMemberRecord(9, 1, [.. Enumerable.Range(0, 64).Select(b => (uint)b)])));
+            RecordBodyCodec.IsWellFormed(CreateMemberRecord(9, 1, [.. Enumerable.Range(0, 64).Select(b => (uint)b)])));
         Assert.False(
-            RecordBodies.IsWellFormed(CreateMemberRecord(9, 1, [.. Enumerable.Range(0, 65).Select(b => (uint)b)])));
+            RecordBodyCodec.IsWellFormed(CreateMemberRecord(9, 1, [.. Enumerable.Range(0, 65).Select(b => (uint)b)])));
     }
 
     [Fact]

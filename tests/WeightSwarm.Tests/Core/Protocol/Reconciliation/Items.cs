@@ -26,9 +26,9 @@ internal static class Items
         return new Hash256(bytes);
     }
 
-    public static RecordIndex CreateIndex(IEnumerable<RecordIndexItem> items)
+    public static RecordReconciliationIndex CreateIndex(IEnumerable<RecordIndexItem> items)
     {
-        var index = new RecordIndex();
+        var index = new RecordReconciliationIndex();
         foreach (RecordIndexItem item in items) Assert.True(index.Add(item));
         return index;
     }

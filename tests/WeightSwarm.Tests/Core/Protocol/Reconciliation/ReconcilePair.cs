@@ -24,9 +24,9 @@ internal sealed class ReconcilePair
 
     public int Rounds => _initiator.Reconciler.Rounds;
 
-    public RecordIndex Initiator => _initiator.Index;
+    public RecordReconciliationIndex Initiator => _initiator.Index;
 
-    public RecordIndex Responder => _responder.Index;
+    public RecordReconciliationIndex Responder => _responder.Index;
 
     public int LastPushed { get; private set; }
 
@@ -73,7 +73,7 @@ internal sealed class ReconcilePair
 
     public static byte[] DeriveSalt(ulong session) => RangeFingerprintKey.DeriveSalt(new byte[32], session);
 
-    public static List<RecordIndexItem> GetItems(RecordIndex index)
+    public static List<RecordIndexItem> GetItems(RecordReconciliationIndex index)
     {
         var items = new List<RecordIndexItem>((int)index.Count);
         for (long i = 0; i < index.Count; i++) items.Add(index.GetAt(i));
@@ -112,7 +112,7 @@ internal sealed class ReconcilePair
     {
         public Side() => Reconciler = new RecordSetReconciler(Index);
 
-        public RecordIndex Index { get; } = new();
+        public RecordReconciliationIndex Index { get; } = new();
 
         public RecordSetReconciler Reconciler { get; }
     }

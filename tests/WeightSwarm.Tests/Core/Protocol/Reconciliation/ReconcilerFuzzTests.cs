@@ -9,14 +9,14 @@ public sealed class ReconcilerFuzzTests
 {
     private const int Messages = 100_000;
     private const ulong Seed = 21;
-    private readonly RecordIndex _empty = new();
+    private readonly RecordReconciliationIndex _empty = new();
 
     [Fact]
     public void Handle_MutatedMessages_NeverThrowsAndNeverExceedsALimit()
     {
         var random = new SplitMix64(Seed);
         List<RecordIndexItem> common = Items.CreateMany(random, 150);
-        RecordIndex ours = Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]);
+        RecordReconciliationIndex ours = Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]);
         List<byte[]> seeds = CreateSeedMessages(Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]), ours);
         var reconciler = new RecordSetReconciler(ours);
         int parsed = 0, malformed = 0;
@@ -42,7 +42,7 @@ public sealed class ReconcilerFuzzTests
         const ulong seed = 22;
         var random = new SplitMix64(seed);
         List<RecordIndexItem> items = Items.CreateMany(random, 20_000);
-        RecordIndex index = Items.CreateIndex(items);
+        RecordReconciliationIndex index = Items.CreateIndex(items);
         items.Sort();
         for (int i = 0; i < 150; i++)
         {
@@ -72,7 +72,8 @@ public sealed class ReconcilerFuzzTests
         return message;
     }
 
-    private bool HandleChecked(RecordSetReconciler reconciler, Reconcile message, RecordIndex index, string context)
+    private bool HandleChecked(
+        RecordSetReconciler reconciler, Reconcile message, RecordReconciliationIndex index, string context)
     {
         ReconcileStep step;
         try
@@ -109,7 +110,7 @@ public sealed class ReconcilerFuzzTests
     /// <summary>
     /// Returns the messages of an honest session, plus one with range shapes that honest peers never send.
     /// </summary>
-    private static List<byte[]> CreateSeedMessages(RecordIndex theirs, RecordIndex ours)
+    private static List<byte[]> CreateSeedMessages(RecordReconciliationIndex theirs, RecordReconciliationIndex ours)
     {
         var initiator = new RecordSetReconciler(theirs);
         var responder = new RecordSetReconciler(ours);

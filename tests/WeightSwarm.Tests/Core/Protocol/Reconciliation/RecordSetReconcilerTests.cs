@@ -99,7 +99,7 @@ public sealed class RecordSetReconcilerTests
     [Fact]
     public void Handle_AnswerToAnotherSession_IsStale()
     {
-        var reconciler = new RecordSetReconciler(new RecordIndex());
+        var reconciler = new RecordSetReconciler(new RecordReconciliationIndex());
         var answer = new Reconcile { Session = 8, Answer = true };
         Assert.Equal(ReconcileOutcome.Stale, reconciler.Handle(answer).Outcome);
         reconciler.Start(7, ReconcilePair.DeriveSalt(7));
@@ -113,7 +113,7 @@ public sealed class RecordSetReconcilerTests
     [Fact]
     public void Handle_PeerThatNeverAgrees_EndsAfterSixteenRounds()
     {
-        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(15), 3_000));
+        RecordReconciliationIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(15), 3_000));
         var reconciler = new RecordSetReconciler(index);
         reconciler.Start(1, ReconcilePair.DeriveSalt(1));
         var answer = new Reconcile { Session = 1, Answer = true };
@@ -128,7 +128,7 @@ public sealed class RecordSetReconcilerTests
     [Fact]
     public void Handle_EmptyIdList_PushesAtMostTheStepLimit()
     {
-        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(16), 9_000));
+        RecordReconciliationIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(16), 9_000));
         Reconcile message = Request(new V1.Range { Ids = ByteString.Empty });
         ReconcileStep step = new RecordSetReconciler(index).Handle(message);
         Assert.Equal(ReconcileLimits.MaxPushPerStep, step.ToPush.Count);
@@ -145,7 +145,7 @@ public sealed class RecordSetReconcilerTests
     public void Handle_ManyDifferingRanges_FitsTheFrameAndMakesProgress(int ranges)
     {
         List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(17), 60_000);
-        RecordIndex index = Items.CreateIndex(items);
+        RecordReconciliationIndex index = Items.CreateIndex(items);
         items.Sort();
         var request = new RangeList();
         for (int i = 1; i <= ranges; i++)
@@ -179,7 +179,7 @@ public sealed class RecordSetReconcilerTests
     [InlineData("range 1: follows the unbounded range")]
     public void Handle_MalformedMessage_ReportsTheReasonAndDoesNoWork(string reason)
     {
-        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(18), 100));
+        RecordReconciliationIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(18), 100));
         ReconcileStep step = new RecordSetReconciler(index).Handle(CreateMalformed(reason));
         Assert.Equal((ReconcileOutcome.Malformed, reason), (step.Outcome, step.Reason));
         Assert.Equal((0, 0, 0, null), (step.ItemsRead, step.ToPush.Count, step.ToWant.Count, step.Reply));
@@ -192,7 +192,7 @@ public sealed class RecordSetReconcilerTests
         byte[] ids = AscendingIds(1_024);
         for (int i = 0; i < 3; i++)
             message.Ranges.Add(new V1.Range { UntilDays = 1, Ids = ByteString.CopyFrom(ids) });
-        ReconcileStep step = new RecordSetReconciler(new RecordIndex()).Handle(message);
+        ReconcileStep step = new RecordSetReconciler(new RecordReconciliationIndex()).Handle(message);
         Assert.Equal(ReconcileOutcome.Malformed, step.Outcome);
         Assert.Contains("at most 65520 are allowed", step.Reason, StringComparison.Ordinal);
     }
@@ -200,7 +200,7 @@ public sealed class RecordSetReconcilerTests
     [Fact]
     public void Handle_BoundEqualToPreviousAfterPadding_IsMalformed()
     {
-        ReconcileStep step = new RecordSetReconciler(new RecordIndex())
+        ReconcileStep step = new RecordSetReconciler(new RecordReconciliationIndex())
             .Handle(Request(Until(3, [7]), Until(0, [7, 0])));
         Assert.Equal("range 1: does not end after its start", step.Reason);
     }
@@ -208,7 +208,7 @@ public sealed class RecordSetReconcilerTests
     [Fact]
     public void Handle_MalformedAnswer_ClosesTheSession()
     {
-        var reconciler = new RecordSetReconciler(new RecordIndex());
+        var reconciler = new RecordSetReconciler(new RecordReconciliationIndex());
         reconciler.Start(1, ReconcilePair.DeriveSalt(1));
         var answer = new Reconcile { Session = 1, Answer = true, Salt = ByteString.CopyFrom(new byte[16]) };
         Assert.Equal(ReconcileOutcome.Malformed, reconciler.Handle(answer).Outcome);

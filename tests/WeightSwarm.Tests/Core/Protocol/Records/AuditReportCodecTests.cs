@@ -17,11 +17,11 @@ public sealed class AuditReportCodecTests
 
     private readonly AuditTracker _tracker = new();
 
-    private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
+    private static ReplicaKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
-    private void Pass(CopyKey copy, long agoMs) => _tracker.RecordOutcome(
+    private void Pass(ReplicaKey copy, long agoMs) => _tracker.RecordOutcome(
         copy, StorageChallengeOutcome.Proven, 1,
-        new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
+        new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
     private Record CreateReport(int author = 9) => RecordEnvelopeCodec.Write(
         new SimKey(7, author), TestRecords.Network, RecordKind.AuditReport, [],
@@ -47,7 +47,7 @@ public sealed class AuditReportCodecTests
         Assert.Equal(0, AuditReportCodec.GetPassedMs(report, Copy(5, 0), _timings));
         Assert.Equal(0, AuditReportCodec.GetPassedMs(
             report, Copy(2, 0) with { Model = SwarmFixture.Model(1, 1).ModelId }, _timings));
-        Assert.True(RecordBodies.IsWellFormed(report));
+        Assert.True(RecordBodyCodec.IsWellFormed(report));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class AuditReportCodecTests
         Pass(Copy(2, 0), 0);
         _tracker.RecordOutcome(
             Copy(2, 0), StorageChallengeOutcome.Failed, 1,
-            new AuditOutcomeContext(SwarmFixture.Now.UnixMs, true, 0, false), _timings);
+            new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs, true, 0, false), _timings);
         Pass(Copy(2, 1), 0);
         Assert.Equal(0, AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 0), _timings));
         Assert.True(AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 1), _timings) > 0);
@@ -70,7 +70,7 @@ public sealed class AuditReportCodecTests
         Assert.InRange(report.Bytes.Length, 8_000, RecordEnvelopeCodec.MaxBytes);
         Assert.True(AuditReportCodec.GetPassedMs(report, Copy(1, 1), _timings) > 0);
         Assert.Equal(0, AuditReportCodec.GetPassedMs(report, Copy(1_999, 1_999 % 40), _timings));
-        Assert.True(RecordBodies.IsWellFormed(report));
+        Assert.True(RecordBodyCodec.IsWellFormed(report));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class AuditReportCodecTests
         {
             var body = new V1.AuditReport();
             body.Passes.AddRange(passes);
-            return RecordBodies.IsWellFormed(RecordEnvelopeCodec.Write(
+            return RecordBodyCodec.IsWellFormed(RecordEnvelopeCodec.Write(
                 TestRecords.Alice, TestRecords.Network, RecordKind.AuditReport, [], body, 1, SwarmFixture.Now.UnixMs,
                 20_000));
         }

@@ -44,15 +44,15 @@ public sealed class CatalogueLeaseRenewalTests
     {
         byte[] unknownField = [0xF8, 0x07, 0x01];
         var entry = EntryValue("org/a");
-        var body = V1.Entry.Parser.ParseFrom([.. RecordBodies.MapEntry(entry).ToByteArray(), .. unknownField]);
+        var body = V1.Entry.Parser.ParseFrom([.. RecordBodyCodec.MapEntry(entry).ToByteArray(), .. unknownField]);
         var original = _founder.CreatePermanent(RecordKind.Entry, entry.ModelId.ToArray(), body, null, Now);
-        var (set, record) = (new RecordSet(Network, Founder), original);
+        var (set, record) = (new GossipRecordSet(Network, Founder), original);
         for (var day = 200; day < 30 * 366; day += 200)
         {
             record = _founder.Renew(record, At(day), Skew);
             Assert.Equal(AddRecordResult.Accepted, set.Offer(record, Now.Plus(day * Day)));
         }
-        Assert.Equal(RecordBodies.ReadEntryDates(original), RecordBodies.ReadEntryDates(record));
+        Assert.Equal(RecordBodyCodec.ReadEntryDates(original), RecordBodyCodec.ReadEntryDates(record));
         Assert.True(record.Body.EndsWith(unknownField));
     }
 
@@ -60,7 +60,7 @@ public sealed class CatalogueLeaseRenewalTests
     public void Renewal_FromABackup_DoesNotUndoALaterWithdrawal()
     {
         var inBackup = Write("org/a", 1, day: 0);
-        var set = new RecordSet(Network, Founder);
+        var set = new GossipRecordSet(Network, Founder);
         Assert.Equal(
             AddRecordResult.Accepted, set.Offer(Write("org/a", 1, day: 1, active: false), Now.Plus(300 * Day)));
         Assert.Equal(AddRecordResult.Stale, set.Offer(_founder.Renew(inBackup, At(300), Skew), Now.Plus(300 * Day)));
@@ -70,7 +70,7 @@ public sealed class CatalogueLeaseRenewalTests
     public void Renewal_KeepsTheBudgetOrder()
     {
         var (first, second) = (Write("org/a", 1, day: 0), Write("org/b", 2, day: 0));
-        var entries = new[] { _founder.Renew(first, At(200), Skew), second }.Select(RecordBodies.ReadCuratedEntry)
+        var entries = new[] { _founder.Renew(first, At(200), Skew), second }.Select(RecordBodyCodec.ReadCuratedEntry)
             .ToList();
         var charter = new Charter("test", [Curator(Founder, "", budget: entries[0].Entry.Bytes)], Policy.Default);
         Assert.Equal(
@@ -84,13 +84,13 @@ public sealed class CatalogueLeaseRenewalTests
     [InlineData(20, false, true)]
     public void Handover_AfterKeyTheftOnDay10_UsesTheOriginalDate(int day, bool active, bool? keptActive)
     {
-        var renewed = RecordBodies.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
+        var renewed = RecordBodyCodec.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
         Assert.Equal(keptActive, RemovedCuratorEntryPolicy.Decide(renewed, isWithinBudget: true, At(10))?.Active);
     }
 
     [Fact]
     public void Handover_DropsAnEntryOverTheBudget() => Assert.Null(RemovedCuratorEntryPolicy.Decide(
-        RecordBodies.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
+        RecordBodyCodec.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
 
     private static long At(int day) => Now.UnixMs + day * Day;
 
@@ -98,6 +98,6 @@ public sealed class CatalogueLeaseRenewalTests
     {
         var entry = EntryValue(name) with { ModelId = Hash256.Compute(BitConverter.GetBytes(id)), Active = active };
         return _founder.CreatePermanent(
-            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), null, Now.Plus(day * Day));
+            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), null, Now.Plus(day * Day));
     }
 }

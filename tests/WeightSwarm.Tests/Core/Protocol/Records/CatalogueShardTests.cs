@@ -30,7 +30,7 @@ public sealed class CatalogueShardTests(ITestOutputHelper output)
     public void Compute_ForRecord_ReturnsItsModelsBucketOrNone(RecordKind kind, bool hasBucket)
     {
         var subject = kind is RecordKind.Claim or RecordKind.ReleaseIntent
-            ? RecordBodies.CreateSliceSubject(_model, 3) : _model.ToArray();
+            ? RecordBodyCodec.CreateSliceSubject(_model, 3) : _model.ToArray();
         var record = TestRecords.CreateSigned(TestRecords.Bob, kind, subject, new V1.Holding());
         Assert.Equal(
             hasBucket ? CatalogueShard.Compute(_model, 10) : CatalogueShard.None, CatalogueShard.Compute(record, 10));

@@ -23,7 +23,7 @@ public sealed class MisnamedEntryTests
     {
         var entry = EntryValue(name) with { Revision = revision };
         var (record, proposal) = (Sign(entry, seq: 2), CreateSigned(
-            Bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, "")));
+            Bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, "")));
         _bench.Handle(new CoreInput.Publish(Sign(EntryValue("org/good"), seq: 1)));
         Assert.Single(_bench.Core.View!.Models);
 
@@ -38,12 +38,13 @@ public sealed class MisnamedEntryTests
     [Theory, MemberData(nameof(Misnamed))]
     public void StoredEntry_GetsAValidName(string name, string revision)
     {
-        var stored = RecordBodies.MapEntry(EntryValue(name) with { Revision = revision }).ToByteArray();
-        var entry = RecordBodies.ParseEntry(stored)!;
+        var stored = RecordBodyCodec.MapEntry(EntryValue(name) with { Revision = revision }).ToByteArray();
+        var entry = RecordBodyCodec.ParseEntry(stored)!;
         Assert.NotNull(ModelName.Parse(entry.Model, out _));
         Assert.Null(ModelName.ValidateRevision(entry.Revision));
     }
 
     private static WeightSwarm.Core.Protocol.Records.Record Sign(Entry entry, ulong seq) =>
-        CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
+        CreateSigned(
+            Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, seq);
 }

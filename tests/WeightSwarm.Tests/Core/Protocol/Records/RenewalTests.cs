@@ -11,7 +11,7 @@ public sealed class RenewalTests
 {
     private const long Lease = 72 * Hour, Skew = 10 * Minute;
 
-    private readonly RecordSet _set = new(Network, Alice);
+    private readonly GossipRecordSet _set = new(Network, Alice);
     private readonly Record _node = NodeRecord(Alice, 1, Now.UnixMs);
 
     private static byte[] Model(int number) => Hash256.Compute([(byte)number]).ToArray();
@@ -211,7 +211,7 @@ public sealed class RenewalTests
         var random = new SplitMix64(seed);
         var all = CreateRandomWeek(random);
         var now = Now.Plus(7 * Day);
-        RecordSet[] sets = [new(Network, Alice), new(Network, Alice), new(Network, Alice)];
+        GossipRecordSet[] sets = [new(Network, Alice), new(Network, Alice), new(Network, Alice)];
         foreach (var set in sets)
         {
             // The second round offers again the records that arrived before their renewal.

@@ -20,13 +20,13 @@ public sealed class ReplayTests
 
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
 
-    private readonly RecordSet _records = new(Network, Alice);
+    private readonly GossipRecordSet _records = new(Network, Alice);
     private readonly List<Record> _history = [];
     private Instant _now = Now;
 
     public ReplayTests()
     {
-        Publish(Founder, RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default), 400 * Day);
+        Publish(Founder, RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", Policy.Default), 400 * Day);
         for (var step = 0; step < Days * PerDay; step++)
         {
             _records.Expire(_now);
@@ -35,7 +35,8 @@ public sealed class ReplayTests
                 PublishOrRenew(new SimKey(7, Authors + author), step, author);
             if (step % 40 == 0)
                 Publish(
-                    Founder, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(EntryValue("a/b")), 400 * Day);
+                    Founder, RecordKind.Entry, _model.ToArray(), RecordBodyCodec.MapEntry(EntryValue("a/b")),
+                    400 * Day);
             _now = _now.Plus(Day / PerDay);
         }
         _records.Expire(_now);
@@ -66,7 +67,7 @@ public sealed class ReplayTests
     [Fact]
     public void Replay_ToNodeWithOnlyLiveRecords_IsRejected()
     {
-        var fresh = new RecordSet(Network, Alice);
+        var fresh = new GossipRecordSet(Network, Alice);
         foreach (var live in _records.Records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal).ToList())
             Assert.Equal(AddRecordResult.Accepted, fresh.Offer(live, _now));
@@ -113,7 +114,7 @@ public sealed class ReplayTests
         Publish(key, RecordKind.Renewal, [], LeaseRenewalCodec.Write(renewedIds), 72 * Hour);
     }
 
-    private static byte[] CreateSliceSubject(int slice) => RecordBodies.CreateSliceSubject(_model, slice);
+    private static byte[] CreateSliceSubject(int slice) => RecordBodyCodec.CreateSliceSubject(_model, slice);
 
     private void Publish(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
@@ -131,7 +132,7 @@ public sealed class ReplayTests
         yield return [.. _history.OrderBy(_ => random.Next())];
     }
 
-    private static void AssertNoneAccepted(RecordSet records, IReadOnlyList<Record> replay, Instant now)
+    private static void AssertNoneAccepted(GossipRecordSet records, IReadOnlyList<Record> replay, Instant now)
     {
         SortedDictionary<AddRecordResult, int> verdicts = [];
         foreach (var record in replay)

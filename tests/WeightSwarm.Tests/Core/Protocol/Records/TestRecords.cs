@@ -33,7 +33,7 @@ internal static class TestRecords
         Charter(key, 1, policy, curators);
 
     public static Record Charter(SimKey key, ulong seq, Policy policy, params Curator[] curators) => CreateSigned(
-        key, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("test", [.. curators], policy)), 400 * Day,
+        key, RecordKind.Charter, [], RecordBodyCodec.MapCharter(new Charter("test", [.. curators], policy)), 400 * Day,
         seq);
 
     public static Curator Curator(SimKey key, string scope, long expiresMs = 0, long budget = 0) =>
@@ -41,7 +41,7 @@ internal static class TestRecords
 
     public static Record Entry(SimKey key, string model) =>
         CreateSigned(
-            key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodies.MapEntry(EntryValue(model)),
+            key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodyCodec.MapEntry(EntryValue(model)),
             400 * Day);
 
     public static Entry EntryValue(string model) => new()

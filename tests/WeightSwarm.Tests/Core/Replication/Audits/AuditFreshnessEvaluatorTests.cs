@@ -22,15 +22,15 @@ public sealed class AuditFreshnessEvaluatorTests
 
     private readonly AuditTracker _tracker = new();
 
-    private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
+    private static ReplicaKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
     private static int[] All => [.. Enumerable.Range(0, Slices)];
 
-    private void RecordOutcome(CopyKey copy, StorageChallengeOutcome outcome, long agoMs = 0) =>
+    private void RecordOutcome(ReplicaKey copy, StorageChallengeOutcome outcome, long agoMs = 0) =>
         _tracker.RecordOutcome(
-            copy, outcome, 1, new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
+            copy, outcome, 1, new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
-    private void Pass(CopyKey copy, long agoMs) => RecordOutcome(copy, StorageChallengeOutcome.Proven, agoMs);
+    private void Pass(ReplicaKey copy, long agoMs) => RecordOutcome(copy, StorageChallengeOutcome.Proven, agoMs);
 
     private Record CreateReport(long agoMs = 0) => RecordEnvelopeCodec.Write(
         new SimKey(7, 9), TestRecords.Network, RecordKind.AuditReport, [],
@@ -42,7 +42,7 @@ public sealed class AuditFreshnessEvaluatorTests
         new SwarmFixture().WithCopies(3).Nodes(1, 12).With(_model).Holds(1, All).Holds(2, All).SeenBy(1);
 
     /// <summary>Returns the auditors assigned to a copy in the epochs that a fresh pass can come from.</summary>
-    private static ImmutableArray<NodeId> GetRecentAuditors(SwarmView view, CopyKey copy)
+    private static ImmutableArray<NodeId> GetRecentAuditors(SwarmView view, ReplicaKey copy)
     {
         var schedule = new AuditSchedule(view, SwarmFixture.Now);
         var epoch = AuditSchedule.GetEpoch(copy, SwarmFixture.Now.UnixMs, _timings);
@@ -50,10 +50,10 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
-    private ReplicaEvidence GetEvidence(SwarmView view, CopyKey copy) =>
+    private ReplicaEvidence GetEvidence(SwarmView view, ReplicaKey copy) =>
         GetEvidence(new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now), copy);
 
-    private static ReplicaEvidence GetEvidence(AuditFreshnessEvaluator freshness, CopyKey copy)
+    private static ReplicaEvidence GetEvidence(AuditFreshnessEvaluator freshness, ReplicaKey copy)
     {
         var evidence = freshness.GetEvidence(copy);
         Assert.Equal(evidence is ReplicaEvidence.Own or ReplicaEvidence.Audited, freshness.IsVerified(copy));

@@ -39,7 +39,7 @@ public sealed class AuditRunnerTests
 
     private static NodeId Holder => new SimKey(7, Peer).Id;
 
-    private CopyKey Copy(int slice) => new(Holder, _entry.ModelId, slice);
+    private ReplicaKey Copy(int slice) => new(Holder, _entry.ModelId, slice);
 
     private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
         _bench.Frame(_session, CoreBench.Push(RecordEnvelopeCodec.Write(

@@ -9,7 +9,7 @@ public sealed class AuditScheduleTests
 {
     private static readonly Timings _timings = Timings.Real;
 
-    private static CopyKey Copy(int holder, int slice) =>
+    private static ReplicaKey Copy(int holder, int slice) =>
         new(SwarmFixture.Id(holder), SwarmFixture.Model(0, 64).ModelId, slice);
 
     private static SwarmFixture CreateSwarmInSubnets(int nodes, int perSubnet)

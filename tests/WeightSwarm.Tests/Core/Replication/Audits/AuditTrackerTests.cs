@@ -10,14 +10,14 @@ public sealed class AuditTrackerTests
 {
     private const long Start = 1_800_000_000_000;
     private static readonly Timings _timings = Timings.Real;
-    private static readonly CopyKey _copy = new(SwarmFixture.Id(2), SwarmFixture.Model(0, 4).ModelId, 1);
+    private static readonly ReplicaKey _copy = new(SwarmFixture.Id(2), SwarmFixture.Model(0, 4).ModelId, 1);
 
     private readonly AuditTracker _tracker = new();
 
-    private static AuditOutcomeContext At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
+    private static ConditionsAtAuditEnd At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
         new(Start + ms, claimed, started, breakerOpen);
 
-    private AuditVerdict RecordOutcome(StorageChallengeOutcome outcome, AuditOutcomeContext context, int leaves = 1) =>
+    private AuditVerdict RecordOutcome(StorageChallengeOutcome outcome, ConditionsAtAuditEnd context, int leaves = 1) =>
         _tracker.RecordOutcome(_copy, outcome, leaves, context, _timings, "leaf 3 is another");
 
     [Fact]

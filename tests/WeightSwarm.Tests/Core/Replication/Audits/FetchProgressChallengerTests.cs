@@ -37,7 +37,8 @@ public sealed class FetchProgressChallengerTests
         _views.OnAccepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
         var entry = EntryValue("org/model") with { ModelId = _model };
         _views.OnAccepted(
-            CreateSigned(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, 1), _now);
+            CreateSigned(Alice, RecordKind.Entry, _model.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, 1),
+            _now);
         foreach (var key in (SimKey[])[Alice, Bob])
             _views.OnAccepted(CreateSigned(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
     }
@@ -253,10 +254,10 @@ public sealed class FetchProgressChallengerTests
         return Assert.Single(DrainRequests());
     }
 
-    private static CopyKey Copy(int slice) => new(Alice.Id, _model, slice);
+    private static ReplicaKey Copy(int slice) => new(Alice.Id, _model, slice);
 
     private void MarkSuspect(params int[] slices) =>
-        _state.SetClaimsToCheck([.. slices.Select(slice => new FetchClaimCheck(Copy(slice), _ttl))], _now);
+        _state.SetClaimsToCheck([.. slices.Select(slice => new FetchProgressCheck(Copy(slice), _ttl))], _now);
 
     private List<CoreOutput.RequestProgressProof> DrainRequests()
     {
@@ -276,7 +277,8 @@ public sealed class FetchProgressChallengerTests
     });
 
     private void PublishClaim(int slice, V1.Claim body) => _views.OnAccepted(
-        CreateSigned(Alice, RecordKind.Claim, RecordBodies.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq),
+        CreateSigned(
+            Alice, RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq),
         _now);
 
     private void Hold(SimKey key, int slices) => _views.OnAccepted(
@@ -285,7 +287,7 @@ public sealed class FetchProgressChallengerTests
             Verified = ByteString.CopyFrom(SliceSet.All(slices).ToBitmap()),
         }, 400 * Day, ++_seq), _now);
 
-    private SliceFetchClaim GetClaim(int slice) => View().Models.Single().Claims.Single(c => c.Slice == slice);
+    private SliceFetchAnnouncement GetClaim(int slice) => View().Models.Single().Claims.Single(c => c.Slice == slice);
 
     private SwarmView View() => _views.Build(_ => null, [])!;
 }

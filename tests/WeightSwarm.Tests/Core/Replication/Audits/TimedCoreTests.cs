@@ -37,12 +37,12 @@ public sealed class TimedCoreTests
         _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,
-            _entry.ModelId.ToArray(), RecordBodies.MapEntry(_entry), 400L * 86_400_000)));
+            _entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(_entry), 400L * 86_400_000)));
         _session = _bench.OpenLink(Peer);
         _bench.Handle(new CoreInput.SlicesHeld(_entry.ModelId, SliceSet.Create([0, 1]), true));
     }
 
-    private CopyKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
+    private ReplicaKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
 
     private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
         _bench.Frame(_session, CoreBench.Push(RecordEnvelopeCodec.Write(

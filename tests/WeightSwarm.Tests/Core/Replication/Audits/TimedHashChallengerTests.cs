@@ -20,7 +20,7 @@ public sealed class TimedHashChallengerTests
 
     public TimedHashChallengerTests() => _state = new TimedHashChallenger(SwarmFixture.Id(1), _outbox, new byte[32]);
 
-    private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
+    private static ReplicaKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
     private static SwarmFixture ThreeNodes(Entry? model = null) =>
         new SwarmFixture().WithCopies(3).Nodes(1, 3).With(model ?? _model)
@@ -29,9 +29,9 @@ public sealed class TimedHashChallengerTests
     private static Instant At(long ms) => SwarmFixture.Now.Plus(ms);
 
     /// <summary>Advances time in steps, ending every challenge with the given outcome.</summary>
-    private List<CopyKey> Advance(SwarmView view, long ms, TimedHashOutcome outcome = TimedHashOutcome.InTime)
+    private List<ReplicaKey> Advance(SwarmView view, long ms, TimedHashOutcome outcome = TimedHashOutcome.InTime)
     {
-        List<CopyKey> requests = [];
+        List<ReplicaKey> requests = [];
         for (var until = _elapsedMs + ms; _elapsedMs < until; _elapsedMs += 100)
         {
             _state.Update(view, At(_elapsedMs));

@@ -128,7 +128,7 @@ public sealed class ReplicaDeletionManagerTests
         {
             var lastHolding = after.Take(after.IndexOf(move)).OfType<CoreOutput.Persist>()
                 .Last(p => p.Record.Kind == RecordKind.Holding);
-            var body = RecordBodies.ReadHolding(lastHolding.Record);
+            var body = RecordBodyCodec.ReadHolding(lastHolding.Record);
             Assert.False(SliceSet.FromBitmap(body.Verified.Span, 4).Contains(move.Slice));
             Assert.True(SliceSet.FromBitmap(body.Trash.Span, 4).Contains(move.Slice));
         }
@@ -146,7 +146,7 @@ public sealed class ReplicaDeletionManagerTests
         var after = Answer(outputs, StorageChallengeOutcome.Failed);
         Assert.Empty(after.OfType<CoreOutput.MoveToTrash>());
         Assert.Equal(4, GetOwnPersisted(after, RecordKind.ReleaseIntent)
-            .Count(r => RecordBodies.ReadReleaseIntent(r).Cancelled));
+            .Count(r => RecordBodyCodec.ReadReleaseIntent(r).Cancelled));
         Assert.All(_bench.Core.Releases, r => Assert.Equal(ReplicaDeletionPhase.BackingOff, r.Phase));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
@@ -171,7 +171,7 @@ public sealed class ReplicaDeletionManagerTests
         Demand();
         var outputs = Advance(2_000);
         Assert.Empty(GetOwnPersisted(outputs, RecordKind.ReleaseIntent));
-        var holding = RecordBodies.ReadHolding(GetOwnPersisted(outputs, RecordKind.Holding)[^1]);
+        var holding = RecordBodyCodec.ReadHolding(GetOwnPersisted(outputs, RecordKind.Holding)[^1]);
         Assert.Equal(SliceSet.All(4), SliceSet.FromBitmap(holding.Releasing.Span, 4));
         Assert.All(_bench.Core.Releases, r => Assert.Equal("waiting for copies elsewhere: 1 of 2 seen", r.StatusText));
     }
@@ -199,7 +199,7 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Empty(Advance(3_500).OfType<CoreOutput.MoveToTrash>());
         var outputs = Advance(2_000);
         Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(m => m.Unproven && m.CopiesLeft == 1));
-        var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Select(RecordBodies.ReadReleaseIntent)
+        var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Select(RecordBodyCodec.ReadReleaseIntent)
             .ToList();
         Assert.All(intents, i => Assert.Equal((true, 1u, "drain"), (i.Unproven, i.CopiesLeft, i.Reason)));
         Assert.Equal(4, intents.Count);
@@ -220,12 +220,13 @@ public sealed class ReplicaDeletionManagerTests
     public void Restart_CancelsIntentsFromAnEarlierRun()
     {
         var intent = RecordEnvelopeCodec.Write(
-            TestRecords.Alice, TestRecords.Network, RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(Model, 2),
+            TestRecords.Alice, TestRecords.Network, RecordKind.ReleaseIntent,
+            RecordBodyCodec.CreateSliceSubject(Model, 2),
             new V1.ReleaseIntent { TicketMs = 5 }, 1, _bench.Now.UnixMs, 20_000);
         _bench.Handle(new CoreInput.RecordsRestored([intent.Bytes]));
         Start(2, 3);
         Assert.DoesNotContain(_bench.Core.Records, r =>
-            r.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(r).Cancelled);
+            r.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(r).Cancelled);
     }
 
     [Fact]
@@ -243,8 +244,8 @@ public sealed class ReplicaDeletionManagerTests
         Start(2, 3, 4, 5);
         var outputs = Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
         var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent)
-            .Where(r => !RecordBodies.ReadReleaseIntent(r).Cancelled);
-        Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodies.GetSlice).Distinct().Order());
+            .Where(r => !RecordBodyCodec.ReadReleaseIntent(r).Cancelled);
+        Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodyCodec.GetSlice).Distinct().Order());
         Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
         // The other holders give no proofs, so the node keeps everything.
         Assert.Equal(4, _bench.Core.Held[Model].Count);

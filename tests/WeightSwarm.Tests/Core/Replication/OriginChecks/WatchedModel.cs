@@ -17,7 +17,7 @@ internal sealed class WatchedModel
     private static readonly Entry _entry =
         TestRecords.EntryValue("org/model") with { Origin = "https://hub.example/org/model/resolve/main/" };
 
-    private readonly RecordSet _records = new(TestRecords.Network, TestRecords.Founder);
+    private readonly GossipRecordSet _records = new(TestRecords.Network, TestRecords.Founder);
     private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
     private readonly OriginCheckScheduler[] _schedulers;
     private ulong _seq;
@@ -30,7 +30,7 @@ internal sealed class WatchedModel
         Offer(TestRecords.Charter(
             TestRecords.Founder, new Policy(copies, Timings.Real, FailureDomainRule.Node, 1 << 30)));
         Offer(TestRecords.CreateSigned(
-            TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
+            TestRecords.Founder, RecordKind.Entry, Id, RecordBodyCodec.MapEntry(_entry), 400 * Day));
         // Holdings bypass the record set so that they need no renewals.
         var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(4).ToBitmap()) };
         foreach (var key in Holders)

@@ -117,21 +117,21 @@ internal sealed class ClosedLoop
         };
         foreach (var step in member.Planner.Plan(BuildView(member), own, new Instant(_now, _now)).Steps)
         {
-            if (step.Action == PlanAction.Take) StartFetch(member, step);
-            if (step.Action == PlanAction.Cancel) Cancel(member, step.Slice);
+            if (step.Action == ReplicationPlanAction.Take) StartFetch(member, step);
+            if (step.Action == ReplicationPlanAction.Cancel) Cancel(member, step.Slice);
         }
     }
 
     private ImmutableSortedDictionary<Hash256, SliceSet> ToModelMap(SliceSet slices) =>
         ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(_entry.ModelId, slices);
 
-    private void StartFetch(Member member, PlanStep step)
+    private void StartFetch(Member member, ReplicationPlanStep step)
     {
         ClaimsMade++;
         ClaimTimes.Add(ElapsedMs);
         member.Fetching.Add(step.Slice, _now + _options.TransferMs);
         member.FreeBytes -= step.Bytes;
-        var claim = new SliceFetchClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
+        var claim = new SliceFetchAnnouncement(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
         Broadcast(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
         BroadcastFreeBytes(member);
     }
@@ -188,16 +188,16 @@ internal sealed class ClosedLoop
         Nodes = member.Nodes ??= BuildNodes(member),
         Models =
         [
-            new ModelView(
+            new ModelReplicationSnapshot(
                 _entry,
-                [.. member.KnownHeld.GroupBy(h => h.Node).Select(g => new Holder(
+                [.. member.KnownHeld.GroupBy(h => h.Node).Select(g => new ModelSlicesOnNode(
                     SwarmFixture.Id(g.Key), SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, false))],
                 [.. member.KnownClaims.Values]),
         ],
     };
 
-    private ImmutableSortedDictionary<NodeId, NodeView> BuildNodes(Member member) =>
-        _members.ToImmutableSortedDictionary(m => SwarmFixture.Id(m.Number), m => new NodeView
+    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> BuildNodes(Member member) =>
+        _members.ToImmutableSortedDictionary(m => SwarmFixture.Id(m.Number), m => new NetworkMemberSnapshot
         {
             Id = SwarmFixture.Id(m.Number),
             DonatedBytes = _options.CapacityBytes,
@@ -241,9 +241,9 @@ internal sealed class ClosedLoop
         public SortedSet<int> Held { get; } = [];
         public SortedDictionary<int, long> Fetching { get; } = [];
         public SortedSet<(int Node, int Slice)> KnownHeld { get; } = [];
-        public SortedDictionary<(int Slice, int Node), SliceFetchClaim> KnownClaims { get; } = [];
+        public SortedDictionary<(int Slice, int Node), SliceFetchAnnouncement> KnownClaims { get; } = [];
         public long[] KnownFreeBytes { get; }
-        public ImmutableSortedDictionary<NodeId, NodeView>? Nodes { get; set; }
+        public ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? Nodes { get; set; }
         public long[] LastDeliveryMs { get; }
     }
 }

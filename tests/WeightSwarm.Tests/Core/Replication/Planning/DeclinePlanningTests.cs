@@ -16,7 +16,7 @@ public sealed class DeclinePlanningTests
     private static SwarmFixture OneSlice(int copies = 2) =>
         new SwarmFixture().WithCopies(copies).With(SwarmFixture.Model(0, 1)).Node(9, free: 0).Holds(9, 0);
 
-    private static PlanStep GetStep(SwarmFixture swarm, int node, params ModelDeclineRule[] own) =>
+    private static ReplicationPlanStep GetStep(SwarmFixture swarm, int node, params ModelDeclineRule[] own) =>
         Assert.Single(new ReplicationPlanner().Plan(
             swarm.SeenBy(node), SwarmFixture.CreateSituation() with { Declines = new ModelDeclineRuleSet([.. own]) },
             SwarmFixture.Now).Steps);
@@ -26,7 +26,8 @@ public sealed class DeclinePlanningTests
     {
         var step = GetStep(OneSlice().Node(1).Declining(1, _noMit), 1, _noMit);
         Assert.Equal(
-            (PlanAction.Blocked, "declined by this node's owner: licence MIT: not here"), (step.Action, step.Reason));
+            (ReplicationPlanAction.Blocked, "declined by this node's owner: licence MIT: not here"),
+            (step.Action, step.Reason));
     }
 
     [Fact]
@@ -57,12 +58,12 @@ public sealed class DeclinePlanningTests
             fetching: SliceSet.All(1)) with
         { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
-        Assert.Equal(PlanAction.Cancel, step.Action);
+        Assert.Equal(ReplicationPlanAction.Cancel, step.Action);
         var repair = SwarmFixture.CreateSituation(
             fetching: SliceSet.All(1), held: SliceSet.All(1)) with
         { Declines = own.Declines };
         step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), repair, SwarmFixture.Now).Steps);
-        Assert.Equal(PlanAction.Fetch, step.Action);
+        Assert.Equal(ReplicationPlanAction.Fetch, step.Action);
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public sealed class DeclinePlanningTests
             held: SliceSet.All(1)) with
         { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
-        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
     /// <summary>

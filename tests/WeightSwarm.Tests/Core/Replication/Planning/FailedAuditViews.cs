@@ -10,7 +10,7 @@ internal static class FailedAuditViews
         view with
         {
             FailedAudits = view.FailedAudits.AddRange(failed.Select(f => KeyValuePair.Create(
-                new CopyKey(SwarmFixture.Id(f.Node), view.Models[0].Entry.ModelId, f.Slice),
+                new ReplicaKey(SwarmFixture.Id(f.Node), view.Models[0].Entry.ModelId, f.Slice),
                 SwarmFixture.Now.UnixMs - 90_000))),
         };
 }

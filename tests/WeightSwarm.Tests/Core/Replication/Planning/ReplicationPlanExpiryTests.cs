@@ -9,16 +9,16 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class ReplicationPlanExpiryTests
 {
     [Theory]
-    [InlineData(PlanAction.Wait, Urgency.U0, 7_000, 7_000)]
-    [InlineData(PlanAction.Wait, Urgency.U1, 30_000, 30_000)]
-    [InlineData(PlanAction.Wait, Urgency.U0, 1_500, 5_000)]
-    [InlineData(PlanAction.Wait, Urgency.U0, 90_000, 60_000)]
-    [InlineData(PlanAction.Wait, Urgency.U2, 7_000, 60_000)]
-    [InlineData(PlanAction.Blocked, Urgency.U0, 0, 60_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 7_000, 7_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U1, 30_000, 30_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 1_500, 5_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 90_000, 60_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U2, 7_000, 60_000)]
+    [InlineData(ReplicationPlanAction.Blocked, RepairUrgency.U0, 0, 60_000)]
     public void NextPass_IsScheduledForUrgentSteps(
-        PlanAction action, Urgency urgency, long dueInMs, long expectedMs)
+        ReplicationPlanAction action, RepairUrgency urgency, long dueInMs, long expectedMs)
     {
-        var step = new PlanStep(action, Hash256.Compute("model"u8), 0, urgency, 1, 1, dueInMs, "");
+        var step = new ReplicationPlanStep(action, Hash256.Compute("model"u8), 0, urgency, 1, 1, dueInMs, "");
 
         var view = new SwarmFixture().WithCopies(3, timings: Timings.Real).SeenBy(9);
 

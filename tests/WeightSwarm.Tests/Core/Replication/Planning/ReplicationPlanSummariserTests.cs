@@ -6,11 +6,12 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 
 public sealed class ReplicationPlanSummariserTests
 {
-    private static PlanStep Step(int slice, string reason = "why", PlanAction action = PlanAction.Wait,
-        Urgency urgency = Urgency.U1, long due = 0, int model = 0) =>
+    private static ReplicationPlanStep Step(
+        int slice, string reason = "why", ReplicationPlanAction action = ReplicationPlanAction.Wait,
+        RepairUrgency urgency = RepairUrgency.U1, long due = 0, int model = 0) =>
         new(action, SwarmFixture.Model(model, 1).ModelId, slice, urgency, 100, 1, due, reason);
 
-    private static IEnumerable<(int, int)> Ranges(params PlanStep[] steps) =>
+    private static IEnumerable<(int, int)> Ranges(params ReplicationPlanStep[] steps) =>
         ReplicationPlanSummariser.Collapse(new Plan(1, 0, [.. steps])).Select(r => (r.First, r.Last));
 
     [Fact]
@@ -28,8 +29,8 @@ public sealed class ReplicationPlanSummariserTests
     public void Collapse_AnotherReasonActionUrgencyOrModel_Splits()
     {
         Assert.Equal(2, Ranges(Step(1), Step(2, "other")).Count());
-        Assert.Equal(2, Ranges(Step(1), Step(2, action: PlanAction.Take)).Count());
-        Assert.Equal(2, Ranges(Step(1), Step(2, urgency: Urgency.U2)).Count());
+        Assert.Equal(2, Ranges(Step(1), Step(2, action: ReplicationPlanAction.Take)).Count());
+        Assert.Equal(2, Ranges(Step(1), Step(2, urgency: RepairUrgency.U2)).Count());
         Assert.Equal(2, Ranges(Step(1), Step(2, model: 1)).Count());
     }
 

@@ -15,24 +15,24 @@ public sealed class ReplicationPlannerTests
     private static SwarmFixture OneSlice(int copies = 2, FailureDomainRule domains = FailureDomainRule.Node) =>
         new SwarmFixture().WithCopies(copies, domains).With(SwarmFixture.Model(0, 1)).Node(1).Node(9).Holds(9, 0);
 
-    private static PlanStep GetStep(
+    private static ReplicationPlanStep GetStep(
         SwarmFixture swarm, LocalPlannerInput? own = null, long afterMs = 0, ReplicationPlanner? planner = null) =>
         Assert.Single((planner ?? new ReplicationPlanner())
             .Plan(swarm.SeenBy(1), own ?? SwarmFixture.CreateSituation(), SwarmFixture.Now.Plus(afterMs)).Steps);
 
     /// <summary>Returns the step that the same planner gives once its wait is over.</summary>
-    private static PlanStep GetStepWhenDue(SwarmFixture swarm, LocalPlannerInput? own = null)
+    private static ReplicationPlanStep GetStepWhenDue(SwarmFixture swarm, LocalPlannerInput? own = null)
     {
         var planner = new ReplicationPlanner();
         var step = GetStep(swarm, own, 0, planner);
-        return step.Action == PlanAction.Wait ? GetStep(swarm, own, step.DueInMs, planner) : step;
+        return step.Action == ReplicationPlanAction.Wait ? GetStep(swarm, own, step.DueInMs, planner) : step;
     }
 
     [Fact]
     public void Plan_MissingCopyAndNobodyElse_Takes()
     {
         var step = GetStepWhenDue(OneSlice());
-        Assert.Equal((PlanAction.Take, Urgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
+        Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
         Assert.Equal("1 copy of 2, 1 seen recently, 1 online, 0 in progress: 1 more needed", step.Reason);
     }
 
@@ -45,14 +45,14 @@ public sealed class ReplicationPlannerTests
     public void Plan_HeldAndEnough_Keeps()
     {
         var step = GetStep(OneSlice(2).Holds(1, 0), SwarmFixture.CreateSituation(held: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
     [Fact]
     public void Plan_FirstInLine_TakesWithinTheJitter()
     {
         var step = GetStep(OneSlice());
-        Assert.Equal(PlanAction.Wait, step.Action);
+        Assert.Equal(ReplicationPlanAction.Wait, step.Action);
         Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs / 5);
     }
 
@@ -112,10 +112,10 @@ public sealed class ReplicationPlannerTests
         var planner = new ReplicationPlanner();
         var step = GetStep(swarm, planner: planner);
         Assert.Equal(
-            (PlanAction.Wait, Urgency.U2, "waiting 1 s to confirm that a copy is needed"),
+            (ReplicationPlanAction.Wait, RepairUrgency.U2, "waiting 1 s to confirm that a copy is needed"),
             (step.Action, step.Urgency, step.Reason));
-        Assert.Equal(PlanAction.Wait, GetStep(swarm, null, 999, planner).Action);
-        Assert.Equal(PlanAction.Take, GetStep(swarm, null, 1_400, planner).Action);
+        Assert.Equal(ReplicationPlanAction.Wait, GetStep(swarm, null, 999, planner).Action);
+        Assert.Equal(ReplicationPlanAction.Take, GetStep(swarm, null, 1_400, planner).Action);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class ReplicationPlannerTests
         Assert.Empty(
             planner.Plan(OneSlice(1).SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now.Plus(500)).Steps);
         Assert.Equal(0, planner.Waiting);
-        Assert.Equal(PlanAction.Wait, GetStep(thin, null, 1_400, planner).Action);
+        Assert.Equal(ReplicationPlanAction.Wait, GetStep(thin, null, 1_400, planner).Action);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class ReplicationPlannerTests
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9, absentMs: 12_000)
             .Holds(9, 0);
         var step = GetStep(swarm, planner: planner);
-        Assert.Equal(PlanAction.Blocked, step.Action);
+        Assert.Equal(ReplicationPlanAction.Blocked, step.Action);
         Assert.Equal("no source: no holder is online; one was last seen 12 s ago", step.Reason);
         Assert.Equal(0, planner.Waiting);
     }
@@ -147,7 +147,7 @@ public sealed class ReplicationPlannerTests
     public void Plan_NobodyHolds_IsLost()
     {
         var step = GetStep(new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9));
-        Assert.Equal((PlanAction.Blocked, "lost: no known holder"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Blocked, "lost: no known holder"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -156,10 +156,10 @@ public sealed class ReplicationPlannerTests
         var own = SwarmFixture.CreateSituation() with { Origins = [SwarmFixture.Model(0, 1).ModelId] };
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9);
         var step = GetStepWhenDue(swarm, own);
-        Assert.Equal((PlanAction.Take, Urgency.U0), (step.Action, step.Urgency));
+        Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0), (step.Action, step.Urgency));
         Assert.StartsWith("0 copies of 2, 0 seen recently, 0 online", step.Reason, StringComparison.Ordinal);
         Assert.Equal(
-            PlanAction.Blocked,
+            ReplicationPlanAction.Blocked,
             GetStepWhenDue(swarm, own with { Origins = [SwarmFixture.Model(1, 1).ModelId] }).Action);
     }
 
@@ -173,7 +173,8 @@ public sealed class ReplicationPlannerTests
     {
         var step = GetStep(OneSlice().Node(2), SwarmFixture.CreateSituation(freeBytes: 14_200_000));
         Assert.Equal(
-            (PlanAction.Blocked, "no space: the part needs 67.1 MB, 14.2 MB free"), (step.Action, step.Reason));
+            (ReplicationPlanAction.Blocked, "no space: the part needs 67.1 MB, 14.2 MB free"),
+            (step.Action, step.Reason));
     }
 
     /// <summary>A model that is served in place cannot grow, even if a donation has space.</summary>
@@ -186,9 +187,9 @@ public sealed class ReplicationPlannerTests
         var step = GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = freeByModel });
         const string reason =
             "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
-        Assert.Equal((PlanAction.Blocked, reason), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = freeByModel.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
-        Assert.NotEqual(PlanAction.Blocked,
+        Assert.NotEqual(ReplicationPlanAction.Blocked,
             GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = other }).Action);
     }
 
@@ -217,7 +218,7 @@ public sealed class ReplicationPlannerTests
     public void Plan_HeldButBelowTarget_IsBlocked()
     {
         var step = GetStep(OneSlice(3).Holds(1, 0), SwarmFixture.CreateSituation(held: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Blocked, "already held by this node"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Blocked, "already held by this node"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -264,18 +265,19 @@ public sealed class ReplicationPlannerTests
         var own = gate == "health" ? SwarmFixture.CreateSituation() with { Health = 3 }
             : SwarmFixture.CreateSituation() with { InStartupQuiet = true };
         var step = GetStep(OneSlice(), own, 5_000);
-        Assert.Equal((PlanAction.Wait, reason, Timings.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
+        Assert.Equal(
+            (ReplicationPlanAction.Wait, reason, Timings.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
     }
 
     [Fact]
     public void Plan_CircuitBreakerOpen_RunsOnlyUrgentWork()
     {
         var own = SwarmFixture.CreateSituation() with { CircuitBreakerOpen = true };
-        Assert.Equal(PlanAction.Take, GetStepWhenDue(OneSlice(4), own).Action);
-        Assert.Equal(PlanAction.Take, GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
+        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice(4), own).Action);
+        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
         Assert.Equal(
-            (PlanAction.Wait, "many nodes went offline together: only urgent copies are made"),
+            (ReplicationPlanAction.Wait, "many nodes went offline together: only urgent copies are made"),
             (step.Action, step.Reason));
     }
 
@@ -293,9 +295,9 @@ public sealed class ReplicationPlannerTests
     public void Plan_Draining_TakesNothingAndCancels()
     {
         var own = SwarmFixture.CreateSituation() with { Draining = true };
-        Assert.Equal((PlanAction.Blocked, "draining: not accepting new parts"),
+        Assert.Equal((ReplicationPlanAction.Blocked, "draining: not accepting new parts"),
             (GetStep(OneSlice(), own).Action, GetStep(OneSlice(), own).Reason));
-        Assert.Equal(PlanAction.Cancel,
+        Assert.Equal(ReplicationPlanAction.Cancel,
             GetStep(OneSlice(), SwarmFixture.CreateSituation(fetching: SliceSet.All(1)) with { Draining = true })
                 .Action);
     }
@@ -313,7 +315,8 @@ public sealed class ReplicationPlannerTests
         var steps = new ReplicationPlanner().Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now)
             .Steps;
         Assert.Equal([2, 1, 0, 3], steps.Select(s => s.Slice));
-        Assert.Equal([Urgency.U0, Urgency.U1, Urgency.U2, Urgency.U2], steps.Select(s => s.Urgency));
+        Assert.Equal(
+            [RepairUrgency.U0, RepairUrgency.U1, RepairUrgency.U2, RepairUrgency.U2], steps.Select(s => s.Urgency));
     }
 
     [Fact]
@@ -324,7 +327,8 @@ public sealed class ReplicationPlannerTests
         planner.Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(Slice + 1), SwarmFixture.Now);
         var steps = planner.Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(Slice + 1), SwarmFixture.Now.Plus(1_000))
             .Steps;
-        Assert.Equal([PlanAction.Take, PlanAction.Blocked, PlanAction.Blocked], steps.Select(s => s.Action));
+        Assert.Equal([ReplicationPlanAction.Take, ReplicationPlanAction.Blocked, ReplicationPlanAction.Blocked],
+            steps.Select(s => s.Action));
     }
 
     [Fact]
@@ -342,8 +346,8 @@ public sealed class ReplicationPlannerTests
             var steps = planner.Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(Slice), SwarmFixture.Now.Plus(720))
                 .Steps;
             Assert.True(steps[0].Model == single.ModelId, "the slice with one copy comes first");
-            if (steps[0].Action == PlanAction.Take) continue;
-            Assert.DoesNotContain(steps, s => s.Action == PlanAction.Take);
+            if (steps[0].Action == ReplicationPlanAction.Take) continue;
+            Assert.DoesNotContain(steps, s => s.Action == ReplicationPlanAction.Take);
             if (steps[1].Reason == "free space is reserved for parts with fewer copies") return;
         }
         Assert.Fail("no arrangement had this node later for the first slice and first for the second");
@@ -392,7 +396,7 @@ public sealed class ReplicationPlannerTests
         var planner = new ReplicationPlanner();
         planner.Plan(swarm.SeenBy(1), own, SwarmFixture.Now);
         return planner.Plan(swarm.SeenBy(1), own, SwarmFixture.Now.Plus(60_000))
-            .Steps.Count(s => s.Action == PlanAction.Take);
+            .Steps.Count(s => s.Action == ReplicationPlanAction.Take);
     }
 
     [Fact]
@@ -400,15 +404,15 @@ public sealed class ReplicationPlannerTests
     {
         var swarm = OneSlice().Claims(1, 0, score: 5, progress: 30);
         var step = GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Fetch, "fetching, 30 % done", 5UL), (step.Action, step.Reason, step.Score));
+        Assert.Equal((ReplicationPlanAction.Fetch, "fetching, 30 % done", 5UL), (step.Action, step.Reason, step.Score));
     }
 
     [Theory]
-    [InlineData(4, 30, PlanAction.Cancel)]
-    [InlineData(4, 89, PlanAction.Cancel)]
-    [InlineData(4, 90, PlanAction.Fetch)]
-    [InlineData(6, 30, PlanAction.Fetch)]
-    public void Plan_CompetingFetch_YieldsToTheBetterClaim(ulong otherScore, int progress, PlanAction action)
+    [InlineData(4, 30, ReplicationPlanAction.Cancel)]
+    [InlineData(4, 89, ReplicationPlanAction.Cancel)]
+    [InlineData(4, 90, ReplicationPlanAction.Fetch)]
+    [InlineData(6, 30, ReplicationPlanAction.Fetch)]
+    public void Plan_CompetingFetch_YieldsToTheBetterClaim(ulong otherScore, int progress, ReplicationPlanAction action)
     {
         var swarm = OneSlice().Node(2).Claims(1, 0, score: 5, progress: progress).Claims(2, 0, score: otherScore);
         Assert.Equal(action, GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
@@ -418,14 +422,16 @@ public sealed class ReplicationPlannerTests
     public void Plan_CompetingFetchWhenBothAreNeeded_Continues()
     {
         var swarm = OneSlice(3).Node(2).Claims(1, 0, score: 5).Claims(2, 0, score: 4);
-        Assert.Equal(PlanAction.Fetch, GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
+        Assert.Equal(ReplicationPlanAction.Fetch,
+            GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
     }
 
     [Fact]
     public void Plan_BetterClaimIsStalled_Continues()
     {
         var swarm = OneSlice().Node(2).Claims(1, 0, score: 5).Claims(2, 0, score: 4, quietMs: 10_001);
-        Assert.Equal(PlanAction.Fetch, GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
+        Assert.Equal(ReplicationPlanAction.Fetch,
+            GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
     }
 
     [Fact]
@@ -433,9 +439,10 @@ public sealed class ReplicationPlannerTests
     {
         var swarm = OneSlice().Node(2).Holds(2, 0).Claims(1, 0, score: 5, progress: 30);
         var step = GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Cancel, "no longer needed: there are enough copies"), (step.Action, step.Reason));
+        Assert.Equal(
+            (ReplicationPlanAction.Cancel, "no longer needed: there are enough copies"), (step.Action, step.Reason));
         var quiet = SwarmFixture.CreateSituation(fetching: SliceSet.All(1)) with { InStartupQuiet = true };
-        Assert.Equal(PlanAction.Fetch, GetStep(swarm, quiet).Action);
+        Assert.Equal(ReplicationPlanAction.Fetch, GetStep(swarm, quiet).Action);
     }
 
     [Fact]
@@ -445,10 +452,12 @@ public sealed class ReplicationPlannerTests
             .Claims(1, 0, score: 5).Claims(2, 0, score: 4);
         var step = GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)));
         Assert.Equal(
-            (PlanAction.Cancel, "another node is making a copy in the same site attic"), (step.Action, step.Reason));
+            (ReplicationPlanAction.Cancel, "another node is making a copy in the same site attic"),
+            (step.Action, step.Reason));
         var worse = OneSlice(5, FailureDomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 6);
-        Assert.Equal(PlanAction.Fetch, GetStep(worse, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
+        Assert.Equal(ReplicationPlanAction.Fetch,
+            GetStep(worse, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
     }
 
     [Fact]
@@ -456,20 +465,20 @@ public sealed class ReplicationPlannerTests
     {
         var swarm = new SwarmFixture().WithCopies(2).Node(1);
         var step = GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Cancel, "no longer in the catalogue"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Cancel, "no longer in the catalogue"), (step.Action, step.Reason));
         var quiet = SwarmFixture.CreateSituation(fetching: SliceSet.All(1)) with { InStartupQuiet = true };
         Assert.Empty(new ReplicationPlanner().Plan(swarm.SeenBy(1), quiet, SwarmFixture.Now).Steps);
     }
 
     [Fact]
     public void Plan_OwnClaimFromBeforeARestart_DoesNotHoldItBack() =>
-        Assert.Equal(PlanAction.Take, GetStepWhenDue(OneSlice().Claims(1, 0)).Action);
+        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice().Claims(1, 0)).Action);
 
     [Fact]
     public void Plan_NodeWithoutARecordYet_StillPlans()
     {
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(9).Holds(9, 0);
-        Assert.Equal(PlanAction.Take, GetStepWhenDue(swarm).Action);
+        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(swarm).Action);
     }
 
     [Fact]

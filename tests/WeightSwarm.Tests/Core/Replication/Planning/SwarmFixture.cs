@@ -18,9 +18,9 @@ internal sealed class SwarmFixture
     public const long NowMs = 10_000_000;
     public const long Gigabyte = 1_000_000_000;
 
-    private readonly SortedDictionary<NodeId, NodeView> _nodes = [];
-    private readonly List<(int Model, Holder Holder)> _holders = [];
-    private readonly List<(int Model, SliceFetchClaim Claim)> _claims = [];
+    private readonly SortedDictionary<NodeId, NetworkMemberSnapshot> _nodes = [];
+    private readonly List<(int Model, ModelSlicesOnNode Holder)> _holders = [];
+    private readonly List<(int Model, SliceFetchAnnouncement Claim)> _claims = [];
     private readonly List<Entry> _entries = [];
     private Policy _policy = new(3, Timings.Drill, FailureDomainRule.Node, 64 << 20);
 
@@ -70,7 +70,7 @@ internal sealed class SwarmFixture
         int number, long absentMs = 0, long free = 100 * Gigabyte, string subnet = "", string site = "",
         string op = "", bool draining = false, bool closed = false)
     {
-        _nodes[Id(number)] = new NodeView
+        _nodes[Id(number)] = new NetworkMemberSnapshot
         {
             Id = Id(number),
             DonatedBytes = 200 * Gigabyte,
@@ -117,14 +117,15 @@ internal sealed class SwarmFixture
 
     public SwarmFixture Holding(int node, int[] slices, int[] releasing, int model = 0)
     {
-        _holders.Add((model, new Holder(Id(node), SliceSet.Create(slices), SliceSet.Create(releasing), false)));
+        _holders.Add(
+            (model, new ModelSlicesOnNode(Id(node), SliceSet.Create(slices), SliceSet.Create(releasing), false)));
         return this;
     }
 
     /// <summary>Adds a holding of the first model on a volume that has been unavailable for the given time.</summary>
     public SwarmFixture HoldsAway(int node, long awayMs, params int[] slices)
     {
-        _holders.Add((0, new Holder(Id(node), SliceSet.Create(slices), SliceSet.Empty, false)
+        _holders.Add((0, new ModelSlicesOnNode(Id(node), SliceSet.Create(slices), SliceSet.Empty, false)
         {
             Away = SliceSet.Create(slices),
             AwaySinceMs = Now.UnixMs - awayMs,
@@ -135,14 +136,15 @@ internal sealed class SwarmFixture
     public SwarmFixture Trashes(int node, params int[] slices)
     {
         _holders.Add(
-            (0, new Holder(Id(node), SliceSet.Empty, SliceSet.Empty, false) { Trash = SliceSet.Create(slices) }));
+            (0, new ModelSlicesOnNode(
+                Id(node), SliceSet.Empty, SliceSet.Empty, false) { Trash = SliceSet.Create(slices) }));
         return this;
     }
 
     public SwarmFixture Claims(
         int node, int slice, ulong score = 1, int progress = 0, long quietMs = 0, ulong epoch = 0)
     {
-        _claims.Add((0, new SliceFetchClaim(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
+        _claims.Add((0, new SliceFetchAnnouncement(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
         return this;
     }
 
@@ -153,7 +155,7 @@ internal sealed class SwarmFixture
         Policy = _policy,
         EpochSalt = Hash256.Compute("a salt"u8),
         Nodes = _nodes.ToImmutableSortedDictionary(),
-        Models = [.. _entries.Select((entry, at) => new ModelView(
+        Models = [.. _entries.Select((entry, at) => new ModelReplicationSnapshot(
             entry,
             [.. _holders.Where(h => h.Model == at).Select(h => h.Holder).OrderBy(h => h.Node)],
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],

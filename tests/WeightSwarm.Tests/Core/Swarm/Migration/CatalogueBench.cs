@@ -34,11 +34,12 @@ internal sealed class CatalogueBench
     }
 
     public void Catalogue(SimKey key, Entry entry) =>
-        Publish(key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), RecordSet.CatalogueTtlMs);
+        Publish(key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry),
+            GossipRecordSet.CatalogueTtlMs);
 
     public void ChangeCharter(Func<Charter, Charter> change) => Publish(
-        TestRecords.Founder, RecordKind.Charter, [], RecordBodies.MapCharter(change(Core.Charter!)),
-        RecordSet.CatalogueTtlMs);
+        TestRecords.Founder, RecordKind.Charter, [], RecordBodyCodec.MapCharter(change(Core.Charter!)),
+        GossipRecordSet.CatalogueTtlMs);
 
     public void Advance(long ms)
     {

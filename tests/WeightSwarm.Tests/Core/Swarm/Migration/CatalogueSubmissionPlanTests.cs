@@ -124,19 +124,19 @@ public sealed class CatalogueSubmissionPlanTests
     }
 
     private void Refuse(Entry entry) => _node.Publish(
-        TestRecords.Founder, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entry.ModelId, _node.Core.Self),
-        new V1.Refusal { Model = entry.Model, Reason = "too large" }, RecordSet.ProposalTtlMs);
+        TestRecords.Founder, RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(entry.ModelId, _node.Core.Self),
+        new V1.Refusal { Model = entry.Model, Reason = "too large" }, GossipRecordSet.ProposalTtlMs);
 
     private CatalogueSubmissionPlan RunRound(bool isFounder = false)
     {
         var plan = CatalogueSubmissionPlan.Compute(_node.Core, _offers, _shared, isFounder);
-        foreach (var entry in plan.Propose) Propose(entry, RecordSet.ProposalTtlMs);
-        foreach (var entry in plan.Retract) Propose(entry, RecordSet.RetractionTtlMs);
+        foreach (var entry in plan.Propose) Propose(entry, GossipRecordSet.ProposalTtlMs);
+        foreach (var entry in plan.Retract) Propose(entry, GossipRecordSet.RetractionTtlMs);
         foreach (var offer in plan.Refused) _offers[_offers.FindIndex(o => o.Entry == offer.Entry)] = offer;
         _offers.RemoveAll(offer => plan.Finished.Contains(offer.Entry.ModelId));
         return plan;
     }
 
     private void Propose(Entry entry, long ttlMs) => _node.Publish(
-        TestRecords.Alice, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs);
+        TestRecords.Alice, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs);
 }

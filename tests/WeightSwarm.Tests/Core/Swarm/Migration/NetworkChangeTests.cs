@@ -58,11 +58,11 @@ public sealed class NetworkChangeTests
         {
             _node.Publish(bob, RecordKind.Node, [], new V1.Node(), ttlMs);
             _node.Publish(
-                bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs);
+                bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs);
         }
         Announce(Timings.Drill.LeaseTtlMs);
 
-        Announce(RecordSet.RetractionTtlMs);
+        Announce(GossipRecordSet.RetractionTtlMs);
         Assert.DoesNotContain(bob.Id, _node.Core.View!.Nodes.Keys);
         Assert.Empty(_node.Core.Proposals);
 
@@ -80,8 +80,8 @@ public sealed class NetworkChangeTests
         var (founder, now) = (new SimKey(7, 9), _node.Bench.Now);
         var network = new NetworkId(founder.Id.Hash);
         var charter = new RecordDraft(
-            RecordKind.Charter, default, RecordBodies.MapCharter("next", _node.Core.Charter!.Policy),
-            RecordSet.CatalogueTtlMs);
+            RecordKind.Charter, default, RecordBodyCodec.MapCharter("next", _node.Core.Charter!.Policy),
+            GossipRecordSet.CatalogueTtlMs);
         var records = RecordDraft.SignAll(
             [charter, .. CatalogueMigration.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
         var core = new SwarmCore(

@@ -13,7 +13,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
-    private readonly ModelContent _content = ScrubbedModel.CreateHeld("/").Content;
+    private readonly ValidatedModelMetadata _content = ScrubbedModel.CreateHeld("/").Content;
 
     [Fact]
     public async Task Restore_OnlyHolderRepairsCorruptPiece_Completes()
@@ -37,7 +37,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             engine, RestoreFileSelection.Create(_content, []), staging, new Clock(TimeProvider.System), _ => { });
 
         var running = fetch.RunAsync(
-            _ => Task.FromResult(new RestoreSources([holder.Address], NeedsOrigin: false)), _timeout, default);
+            _ => Task.FromResult(new RestoreDownloadSources([holder.Address], NeedsOrigin: false)), _timeout, default);
         await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
         WriteFirstByte(held, original);
 

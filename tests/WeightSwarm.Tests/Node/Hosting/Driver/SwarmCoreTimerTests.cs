@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Node.Hosting.Driver;
 public class SwarmCoreTimerTests
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly SwarmInbox _inbox = new();
+    private readonly SwarmCoreWorkQueue _inbox = new();
     private readonly Clock _clock;
 
     public SwarmCoreTimerTests() => _clock = new Clock(_time);
@@ -61,7 +61,7 @@ public class SwarmCoreTimerTests
         var count = 0;
         while (_inbox.Reader.TryRead(out var work))
         {
-            ((SwarmInbox.Input)work).Handled?.Invoke();
+            ((SwarmCoreWorkQueue.Input)work).Handled?.Invoke();
             count++;
         }
         return count;

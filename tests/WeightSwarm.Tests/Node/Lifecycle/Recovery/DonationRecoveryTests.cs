@@ -98,8 +98,8 @@ public sealed class DonationRecoveryTests : IDisposable
         using var founder = new EcdsaKey();
         var network = new NetworkId(NodeId.FromPublicKey(founder.PublicKey).Hash);
         var record = RecordEnvelopeCodec.Write(
-            founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(), RecordBodies.MapEntry(Content.Entry),
-            seq: 1, issuedMs: 1, ttlMs: 1000);
+            founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(),
+            RecordBodyCodec.MapEntry(Content.Entry), seq: 1, issuedMs: 1, ttlMs: 1000);
         int CountSecrets() => Directory.GetFiles(Donation, "*", SearchOption.AllDirectories).Count(path =>
             File.ReadAllBytes(path).AsSpan().IndexOf(founder.PublicKey) >= 0
             || File.ReadAllText(path).Contains(network.ToString()));

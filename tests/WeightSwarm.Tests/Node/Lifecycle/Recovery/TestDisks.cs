@@ -23,7 +23,7 @@ internal static class TestDisks
 
     public static byte[] Torrent { get; } = NaiveTorrent.Build(TorrentName, Piece, Files).Bytes;
 
-    public static ModelContent Content { get; } = CreateContent(2);
+    public static ValidatedModelMetadata Content { get; } = CreateContent(2);
 
     /// <summary>Returns the save folder. With <paramref name="cut"/> pieces per slice, files are as on FAT.</summary>
     public static string Write(string donation, Range pieces, int cut = 0, bool metadata = true)
@@ -61,7 +61,7 @@ internal static class TestDisks
         Assert.All(Files, file => Assert.Equal(file.Content, File.ReadAllBytes(Path.Combine(folder, file.Path))));
     }
 
-    private static ModelContent CreateContent(int slicePieces)
+    private static ValidatedModelMetadata CreateContent(int slicePieces)
     {
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build(TorrentName, Piece, Files));
         var manifest = Manifest.Create(metainfo, [.. Files.Select(file => Hash256.Compute(file.Content))]);
@@ -77,7 +77,7 @@ internal static class TestDisks
             Bytes = metainfo.Bytes,
             SliceLeaves = SliceLayout.Compute(metainfo, slicePieces * Piece).SliceLeaves,
         };
-        return new ModelContent(entry, manifest, metainfo);
+        return new ValidatedModelMetadata(entry, manifest, metainfo);
     }
 
     private static byte[] Generate(int count)

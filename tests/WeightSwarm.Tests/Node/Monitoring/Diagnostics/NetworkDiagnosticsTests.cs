@@ -37,7 +37,7 @@ public sealed class NetworkDiagnosticsTests
         var view = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 4).SeenBy(1);
         view = view with { Nodes = view.Nodes.SetItem(view.Self, view.Nodes[view.Self] with { DonatedBytes = 0 }) };
         Assert.Equal("no-donation", GetDiagnosticName(view));
-        var holder = new Holder(view.Self, SliceSet.All(1), SliceSet.Empty, InPlace: true);
+        var holder = new ModelSlicesOnNode(view.Self, SliceSet.All(1), SliceSet.Empty, InPlace: true);
         Assert.Null(GetDiagnosticName(view with { Models = [view.Models[0] with { Holders = [holder] }] }));
     }
 

@@ -9,7 +9,8 @@ public sealed class AuditResultStoreTests : IDisposable
 {
     private readonly TempFolder _folder = new();
 
-    private static CopyKey CreateCopyKey(int slice) => new(SwarmFixture.Id(3), SwarmFixture.Model(0, 1).ModelId, slice);
+    private static ReplicaKey CreateCopyKey(int slice) =>
+        new(SwarmFixture.Id(3), SwarmFixture.Model(0, 1).ModelId, slice);
 
     public void Dispose() => _folder.Dispose();
 

@@ -71,10 +71,10 @@ public sealed class NetworkMembershipChangeTests : IDisposable
         using var key = NodeKey.Generate();
         var entries = Enumerable.Range(0, 3).Select(CatalogueBench.CreateEntry).ToList();
         var proposals = entries.Select((entry, index) => RecordEnvelopeCodec.Write(
-            key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""),
-            (ulong)index + 1, issuedMs: 1, RecordSet.ProposalTtlMs));
+            key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(),
+            RecordBodyCodec.MapProposal(entry, ""), (ulong)index + 1, issuedMs: 1, GossipRecordSet.ProposalTtlMs));
         var rejection = TestRecords.CreateSigned(
-            TestRecords.Founder, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entries[1].ModelId, key.Id),
+            TestRecords.Founder, RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(entries[1].ModelId, key.Id),
             new V1.Refusal { Model = "org/m1", Reason = "no" }, issuedMs: 2);
         store.Membership.Replace(
             new NetworkMembershipChange(TestRecords.Network) { Records = [.. proposals, rejection] });

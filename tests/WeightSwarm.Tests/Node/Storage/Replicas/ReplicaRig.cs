@@ -57,9 +57,9 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddSingleton<ITorrentEngineFactory>(new RecordingEngineFactory(this))
             .AddSingleton(
                 provider => new ModelCatalogueStatusLookup(
-                    provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
+                    provider.GetRequiredService<SwarmCoreWorkQueue>(), (_, _) => Listing))
             .BuildServiceProvider();
-        _ = ServeAsync(Get<SwarmInbox>());
+        _ = ServeAsync(Get<SwarmCoreWorkQueue>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
         var content = ScrubbedModel.CreateHeld(_folder.Root).Content;
         var torrent = content.Metainfo.ToEngineBytes();
@@ -80,7 +80,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Donation Donation { get; }
 
     /// <summary>The model, which has <see cref="ScrubbedModel.Slices"/> slices.</summary>
-    public ModelContent Content { get; }
+    public ValidatedModelMetadata Content { get; }
 
     /// <summary>The model's location in the donation.</summary>
     public LocalModelKey Key { get; }
@@ -97,7 +97,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>Returns the steps, including those still queued for the core.</summary>
     public async Task<IReadOnlyList<string>> GetStepsAsync() =>
-        await Get<SwarmInbox>().QueryAsync(_ => Steps, _stop.Token);
+        await Get<SwarmCoreWorkQueue>().QueryAsync(_ => Steps, _stop.Token);
 
     /// <summary>Invoked before each recorded engine call.</summary>
     public Action<string> OnEngineCall { get; set; } = _ => { };
@@ -230,11 +230,12 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Stands in for the core: acts as a node without a network and records its inputs.</summary>
-    private async Task ServeAsync(SwarmInbox inbox)
+    private async Task ServeAsync(SwarmCoreWorkQueue inbox)
     {
         await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
-            if (work is SwarmInbox.Query query) query.Run(null);
-            else if (work is SwarmInbox.Input { Value: var input } && Describe(input) is { } step) _steps.Enqueue(step);
+            if (work is SwarmCoreWorkQueue.Query query) query.Run(null);
+            else if (work is SwarmCoreWorkQueue.Input { Value: var input } && Describe(input) is { } step)
+                _steps.Enqueue(step);
     }
 
     private string? Describe(CoreInput input) => input switch
@@ -260,7 +261,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             {
                 rig.OnEngineCall(call);
                 // Go through the core's inbox, so that this step is ordered relative to the core's inputs.
-                _ = rig.Get<SwarmInbox>().QueryAsync(_ => RecordStep($"engine: {call}"), rig._stop.Token);
+                _ = rig.Get<SwarmCoreWorkQueue>().QueryAsync(_ => RecordStep($"engine: {call}"), rig._stop.Token);
             });
             return engine;
         }

@@ -61,7 +61,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
 
         contents[SliceBytes - 1] = 1;
         File.WriteAllBytes(_rig.GetFilePath("a"), contents);
-        await _rig.TickUntilAsync(() => _rig.Loaded.Folders[0].Scan.Seen == FolderContents.GetFingerprint(
+        await _rig.TickUntilAsync(() => _rig.Loaded.Folders[0].Scan.Seen == ModelFolderInspector.GetFingerprint(
             _rig.Loaded.GetSnapshot(_rig.Loaded.Folders[0])) && _rig.Loaded.Folders[0].Scan.Scanned?.Fingerprint
             == _rig.Loaded.Folders[0].Scan.Seen, "the next scan");
         Assert.Equal(contents, File.ReadAllBytes(_rig.GetFilePath("a")));

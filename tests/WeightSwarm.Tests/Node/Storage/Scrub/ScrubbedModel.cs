@@ -53,7 +53,7 @@ internal static class ScrubbedModel
             SliceLeaves = layout.SliceLeaves,
         };
         return new StoredModelSnapshot(
-            new LocalModelKey(entry.ModelId, root), new ModelContent(entry, manifest, metainfo), donation,
+            new LocalModelKey(entry.ModelId, root), new ValidatedModelMetadata(entry, manifest, metainfo), donation,
             ModelDiskLayout.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }
 

@@ -89,7 +89,7 @@ public sealed class CorrelatedFailuresTests
     public void Count_OneHolderLeftAfterCorrelatedFailure_UrgentlyNeedsACopy()
     {
         var count = Count(CreateOutage(absentMs: 3_500, affected: 5, present: 6));
-        Assert.Equal((5, 5, 1, 1, Urgency.U0),
+        Assert.Equal((5, 5, 1, 1, RepairUrgency.U0),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
             c.Reason == "counted: offline for 4 s, less than 20 s; went offline together with many other nodes"));

@@ -5,18 +5,18 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
 public sealed class HealthReportTests
 {
     [Theory]
-    [InlineData(0, 1, Risk.Lost)]
-    [InlineData(1, 1, Risk.Safe)]
-    [InlineData(1, 2, Risk.Critical)]
-    [InlineData(2, 2, Risk.Safe)]
-    [InlineData(2, 3, Risk.Thin)]
-    [InlineData(2, 4, Risk.Endangered)]
-    [InlineData(2, 5, Risk.Endangered)]
-    [InlineData(3, 5, Risk.Thin)]
-    [InlineData(5, 5, Risk.Safe)]
-    [InlineData(9, 5, Risk.Safe)]
-    [InlineData(0, 5, Risk.Lost)]
-    public void GetRisk_MatchesTheExamples(int copies, int target, Risk risk) =>
+    [InlineData(0, 1, ModelLossRisk.Lost)]
+    [InlineData(1, 1, ModelLossRisk.Safe)]
+    [InlineData(1, 2, ModelLossRisk.Critical)]
+    [InlineData(2, 2, ModelLossRisk.Safe)]
+    [InlineData(2, 3, ModelLossRisk.Thin)]
+    [InlineData(2, 4, ModelLossRisk.Endangered)]
+    [InlineData(2, 5, ModelLossRisk.Endangered)]
+    [InlineData(3, 5, ModelLossRisk.Thin)]
+    [InlineData(5, 5, ModelLossRisk.Safe)]
+    [InlineData(9, 5, ModelLossRisk.Safe)]
+    [InlineData(0, 5, ModelLossRisk.Lost)]
+    public void GetRisk_MatchesTheExamples(int copies, int target, ModelLossRisk risk) =>
         Assert.Equal(risk, HealthReport.GetRisk(copies, target));
 
     [Fact]
@@ -28,10 +28,11 @@ public sealed class HealthReportTests
             .SeenBy(1);
         var report = HealthReport.FromView(view, SwarmFixture.Now);
         var first = report.Models[0];
-        Assert.Equal((1, 0, 1, 1, Risk.Critical),
+        Assert.Equal((1, 0, 1, 1, ModelLossRisk.Critical),
             (first.Counted, first.Fetching, first.Online, first.WorstSlice, first.Risk));
-        Assert.Equal(Risk.Lost, report.Models[1].Risk);
-        Assert.Equal((1, 1, 0), (report.Count(Risk.Critical), report.Count(Risk.Lost), report.Count(Risk.Safe)));
+        Assert.Equal(ModelLossRisk.Lost, report.Models[1].Risk);
+        Assert.Equal((1, 1, 0),
+            (report.Count(ModelLossRisk.Critical), report.Count(ModelLossRisk.Lost), report.Count(ModelLossRisk.Safe)));
     }
 
     [Fact]

@@ -37,13 +37,13 @@ public sealed class ReplicaNeedRuleTests
 
     [Theory]
     // Online, recent, correlated, claims, need, urgency class
-    [InlineData(1, 5, 4, 0, 1, Urgency.U0)] // one left online; the others failed together
-    [InlineData(1, 5, 3, 0, 1, Urgency.U1)]
-    [InlineData(1, 5, 2, 0, 0, Urgency.U2)] // two others are only offline for the night
-    [InlineData(2, 5, 3, 0, 0, Urgency.U1)] // two are online
-    [InlineData(1, 5, 4, 1, 0, Urgency.U0)] // a fetch is in progress
+    [InlineData(1, 5, 4, 0, 1, RepairUrgency.U0)] // one left online; the others failed together
+    [InlineData(1, 5, 3, 0, 1, RepairUrgency.U1)]
+    [InlineData(1, 5, 2, 0, 0, RepairUrgency.U2)] // two others are only offline for the night
+    [InlineData(2, 5, 3, 0, 0, RepairUrgency.U1)] // two are online
+    [InlineData(1, 5, 4, 1, 0, RepairUrgency.U0)] // a fetch is in progress
     public void Need_AfterCorrelatedFailure_IsOneMoreIfOnlyOneIsOnline(
-        int online, int recent, int correlated, int claims, int need, Urgency urgency)
+        int online, int recent, int correlated, int claims, int need, RepairUrgency urgency)
     {
         var counts = new ReplicaCounts(5, 5, recent, online, claims, 5, recent) { Correlated = correlated };
         Assert.Equal((need, urgency), (ReplicaNeedRule.ComputeNeed(counts), ReplicaNeedRule.GetClass(counts)));
@@ -83,22 +83,22 @@ public sealed class ReplicaNeedRuleTests
     }
 
     [Theory]
-    [InlineData(5, 0, Urgency.U0)]
-    [InlineData(5, 1, Urgency.U0)]
-    [InlineData(5, 2, Urgency.U1)]
-    [InlineData(5, 3, Urgency.U2)]
-    [InlineData(9, 3, Urgency.U2)]
-    [InlineData(10, 3, Urgency.U1)]
-    public void GetClass_DependsOnRecentCopies(int target, int recent, Urgency urgency) =>
+    [InlineData(5, 0, RepairUrgency.U0)]
+    [InlineData(5, 1, RepairUrgency.U0)]
+    [InlineData(5, 2, RepairUrgency.U1)]
+    [InlineData(5, 3, RepairUrgency.U2)]
+    [InlineData(9, 3, RepairUrgency.U2)]
+    [InlineData(10, 3, RepairUrgency.U1)]
+    public void GetClass_DependsOnRecentCopies(int target, int recent, RepairUrgency urgency) =>
         Assert.Equal(urgency, ReplicaNeedRule.GetClass(target, recent));
 
     [Fact]
     public void GetUrgency_EnoughCopiesButSharedDomain_IsU3()
     {
         var counts = new ReplicaCounts(5, 4, 4, 4, 0, 4, 4);
-        Assert.Equal(Urgency.U3, ReplicaNeedRule.GetUrgency(counts, 1, physical: 5));
-        Assert.Equal(Urgency.U2, ReplicaNeedRule.GetUrgency(counts, 1, physical: 4));
-        Assert.Equal(Urgency.None, ReplicaNeedRule.GetUrgency(counts, 0, physical: 5));
+        Assert.Equal(RepairUrgency.U3, ReplicaNeedRule.GetUrgency(counts, 1, physical: 5));
+        Assert.Equal(RepairUrgency.U2, ReplicaNeedRule.GetUrgency(counts, 1, physical: 4));
+        Assert.Equal(RepairUrgency.None, ReplicaNeedRule.GetUrgency(counts, 0, physical: 5));
     }
 
     private static IEnumerable<ReplicaCounts> AllCounts() =>

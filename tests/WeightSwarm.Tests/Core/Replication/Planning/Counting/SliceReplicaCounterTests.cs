@@ -41,7 +41,7 @@ public sealed class SliceReplicaCounterTests
     public void Count_NobodyHolds_NeedsTheTarget()
     {
         var count = Explain(OneModel().Node(1));
-        Assert.Equal((0, 3, Urgency.U0), (count.Durable, count.Need, count.Urgency));
+        Assert.Equal((0, 3, RepairUrgency.U0), (count.Durable, count.Need, count.Urgency));
         Assert.Empty(count.Copies);
     }
 
@@ -262,6 +262,6 @@ public sealed class SliceReplicaCounterTests
     {
         var swarm = OneModel(copies);
         for (var node = 1; node <= copies; node++) swarm.Node(node).Holds(node, 0);
-        Assert.Equal((0, Urgency.None), (Explain(swarm).Need, Explain(swarm).Urgency));
+        Assert.Equal((0, RepairUrgency.None), (Explain(swarm).Need, Explain(swarm).Urgency));
     }
 }

@@ -47,7 +47,7 @@ public sealed class WhatIfScenarioTests
     {
         var report = WhatIfReport.ForLeaving(CreateSwarm(3, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
         var model = Assert.Single(report.Models);
-        Assert.Equal((3, 2, 3, Risk.Thin, 2 * Slice, 0L), Summarise(model));
+        Assert.Equal((3, 2, 3, ModelLossRisk.Thin, 2 * Slice, 0L), Summarise(model));
         Assert.Equal((1, 1, 1), (report.Draws, report.NodesGone, report.Worst.Thin));
     }
 
@@ -55,7 +55,7 @@ public sealed class WhatIfScenarioTests
     public void OnlyHolderLeaves_ModelIsLostAndNothingIsCopied()
     {
         var report = WhatIfReport.ForLeaving(CreateSwarm(1, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((1, 0, 0, Risk.Lost, 0L, 6 * Slice), Summarise(Assert.Single(report.Models)));
+        Assert.Equal((1, 0, 0, ModelLossRisk.Lost, 0L, 6 * Slice), Summarise(Assert.Single(report.Models)));
     }
 
     [Fact]
@@ -64,10 +64,10 @@ public sealed class WhatIfScenarioTests
         // One other node, with space for one of the two slices.
         var swarm = CreateSwarm(3, 3, free: 0).Node(4, free: Slice);
         var report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((3, 2, 2, Risk.Thin, Slice, Slice), Summarise(Assert.Single(report.Models)));
+        Assert.Equal((3, 2, 2, ModelLossRisk.Thin, Slice, Slice), Summarise(Assert.Single(report.Models)));
         swarm.Declining(4, new ModelDeclineRule { Licence = "MIT" });
         report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((3, 2, 2, Risk.Thin, 0L, 2 * Slice), Summarise(Assert.Single(report.Models)));
+        Assert.Equal((3, 2, 2, ModelLossRisk.Thin, 0L, 2 * Slice), Summarise(Assert.Single(report.Models)));
     }
 
     [Fact]
@@ -75,8 +75,8 @@ public sealed class WhatIfScenarioTests
     {
         var swarm = CreateSwarm(3, 6).With(SwarmFixture.Model(1, 1, copies: 1)).Holding(1, [0], [], model: 1);
         var report = WhatIfReport.ForCopies(swarm.SeenBy(1), 5, SwarmFixture.Now);
-        Assert.Equal((3, 3, 5, Risk.Thin, 4 * Slice, 0L), Summarise(report.Models[0]));
-        Assert.Equal((1, 1, 1, Risk.Safe, 0L, 0L), Summarise(report.Models[1]));
+        Assert.Equal((3, 3, 5, ModelLossRisk.Thin, 4 * Slice, 0L), Summarise(report.Models[0]));
+        Assert.Equal((1, 1, 1, ModelLossRisk.Safe, 0L, 0L), Summarise(report.Models[1]));
         Assert.Equal(0, WhatIfReport.ForCopies(swarm.SeenBy(1), 2, SwarmFixture.Now).Worst.BytesToCopy);
     }
 
@@ -103,7 +103,8 @@ public sealed class WhatIfScenarioTests
         var report = WhatIfReport.ForLoss(CreateSwarm(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
         var model = Assert.Single(report.Models);
         Assert.Equal((100, 3), (report.Draws, report.NodesGone));
-        Assert.Equal((3, 2, 3, Risk.Thin), (model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk));
+        Assert.Equal(
+            (3, 2, 3, ModelLossRisk.Thin), (model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk));
         Assert.InRange(model.Worst.Copies, 0, 1);
         Assert.True(report.Worst.CompareTo(report.Median) > 0);
         Assert.Equal((1, 0, 0, 0), (report.Median.Thin, report.Median.Endangered, report.Median.Critical,
@@ -138,7 +139,7 @@ public sealed class WhatIfScenarioTests
             (forecast.Copies, forecast.Repaired, forecast.BytesToCopy, forecast.BytesUnplaced));
     }
 
-    private static (int, int, int, Risk, long, long) Summarise(ModelWhatIfResult model) => (
+    private static (int, int, int, ModelLossRisk, long, long) Summarise(ModelWhatIfResult model) => (
         model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk, model.Median.BytesToCopy,
         model.Median.BytesUnplaced);
 }

@@ -212,7 +212,7 @@ public sealed class LocationReplicaCountsTests
         var first = GetOrder(swarm)[2];
         var step = Assert.Single(
             new ReplicationPlanner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
-        Assert.Equal(PlanAction.Wait, step.Action);
+        Assert.Equal(ReplicationPlanAction.Wait, step.Action);
         // Nodes 12 and 13 are outside the AS and two copies are needed, so this node has the second turn, delayed by
         // two passes.
         var wait = step.DueInMs - Timings.Drill.GetAcquireDelays(step.Urgency).ConfirmMs;

@@ -1,0 +1,85 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// One node's attempts to fetch one model slice, as seen by this node. They determine when its fetch announcement times
+/// out. Announcing again or restarting does not reset the timeout; only exceeding its best progress does. Once this
+/// node requires proof, that progress must be proven. Times are this node's monotonic milliseconds.
+/// </summary>
+/// <param name="StartedMs">When the current or most recent claim started.</param>
+/// <param name="Best">The highest progress ever reported, in percent.</param>
+/// <param name="BestAtMs">When that progress was first reported.</param>
+/// <param name="SeenMs">When the claim was last updated.</param>
+/// <param name="Open">Whether the claim is active.</param>
+internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, long BestAtMs, long SeenMs, bool Open)
+{
+    /// <summary>The parts of the model slice that the fetching node says it has downloaded.</summary>
+    public SliceProgressMap Reported { get; init; } = SliceProgressMap.Empty;
+
+    /// <summary>The progress proven to this node; null while no proof is required.</summary>
+    public ProvenFetchProgress? Proof { get; init; }
+
+    /// <summary>When the fetching node last made progress that this node accepts as real.</summary>
+    public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
+
+    /// <summary>The parts of the model slice that the fetching node reports having but has not proven.</summary>
+    public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
+
+    /// <summary>Whether the fetch is active, has not failed a proof, and reports progress not yet proven.</summary>
+    public bool NeedsProof =>
+        Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
+
+    public static AnnouncedFetchAttempt Create(int percent, SliceProgressMap reported, long nowMs) =>
+        new(nowMs, percent, nowMs, nowMs, true) { Reported = reported };
+
+    public AnnouncedFetchAttempt WithClaim(int percent, SliceProgressMap reported, long nowMs)
+    {
+        var updated = this with
+        {
+            StartedMs = Open
+            ? StartedMs : nowMs,
+            SeenMs = nowMs,
+            Open = true,
+            Reported = reported
+        };
+        return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
+    }
+
+    /// <summary>Marks the fetch announcement as cancelled or expired.</summary>
+    public AnnouncedFetchAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
+
+    /// <summary>
+    /// Starts requiring the fetching node to prove its progress. The first proof is due within half the fetch
+    /// announcement's timeout, or the remaining time if that is less.
+    /// </summary>
+    public AnnouncedFetchAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
+        : this with
+        {
+            Proof =
+            new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false)
+        };
+
+    /// <summary>
+    /// Records that the fetching node proved it has a sampled block from these parts of the model slice. This confirms
+    /// the progress that it had reported by <paramref name="reportedAtMs"/>.
+    /// </summary>
+    public AnnouncedFetchAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
+        Proof is not { } proof ? this : this with
+        {
+            Proof = proof with
+            {
+                AcceptedAtMs = Math.Max(proof.AcceptedAtMs, reportedAtMs),
+                Proven = proof.Proven.Union(parts),
+            },
+        };
+
+    public AnnouncedFetchAttempt AsDisproved() =>
+        Proof is { } proof ? this with { Proof = proof with { Failed = true } } : this;
+}
+
+/// <summary>
+/// The download progress that a fetching node has proven to this node: the parts for which it supplied a Merkle proof,
+/// when it reported the latest of them, and whether it failed a proof.
+/// </summary>
+internal sealed record ProvenFetchProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

@@ -1,0 +1,159 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// Tracks announcements that a node is fetching a model slice: which are active, when each times out, and which nodes
+/// finish their fetches. Stores only the per-node history; the announcements are stored with their model.
+/// </summary>
+internal sealed class FetchAnnouncementTracker(NodeId self)
+{
+    private const int PruneThreshold = 512;
+
+    private readonly FetchClaimReputation _history = new();
+
+    /// <summary>Whether a node has abandoned so many announced fetches that its announcements are ignored.</summary>
+    public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
+
+    /// <summary>Applies a fetch announcement; returns whether its author is now trusted again.</summary>
+    public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
+    {
+        var body = RecordBodyCodec.ReadClaim(record);
+        if (body.Cancelled)
+        {
+            End(parts, record, now);
+            return false;
+        }
+        var key = (RecordBodyCodec.GetSlice(record), record.Author);
+        var percent = (int)Math.Min(body.ProgressPercent, 100);
+        var attempt = GetAttempt(parts, key, percent, SliceProgressMap.FromBitmap(body.Parts.Span), timings, now);
+        parts.Attempts[key] = attempt;
+        parts.Claims[key] = WithAcceptedProgress(
+            new SliceFetchAnnouncement(record.Author, key.Item1, body.Epoch, body.Score, percent, attempt.BestAtMs),
+            attempt);
+        return _history.TryForgive(record.Author, timings, now.MonotonicMs);
+    }
+
+    /// <summary>Ends a fetch announcement that was cancelled or has expired.</summary>
+    public static void End(ModelRecords parts, Record record, Instant now)
+    {
+        var key = (RecordBodyCodec.GetSlice(record), record.Author);
+        parts.Claims.Remove(key);
+        if (parts.Attempts.TryGetValue(key, out var attempt)) parts.Attempts[key] = attempt.AsEnded(now.MonotonicMs);
+    }
+
+    /// <summary>
+    /// Closes the announced fetches of model slices that a node has just acquired. That node's fetches count as
+    /// completed, and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
+    /// </summary>
+    public IReadOnlyList<NodeId> Settle(
+        ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
+    {
+        if (parts.Attempts.Count == 0) return [];
+        List<NodeId> changed = [];
+        foreach (var ((slice, node), attempt) in parts.Attempts.ToList())
+        {
+            if (!Has(after, slice) || Has(before, slice)) continue;
+            if (node != holder && !IsAbandoned(attempt, node, timings, now)) continue;
+            parts.Attempts.Remove((slice, node));
+            // A node does not rate itself.
+            if (node == self) continue;
+            if (node == holder ? _history.RecordKept(node, now.MonotonicMs)
+                : _history.RecordBroken(node, now.MonotonicMs))
+                changed.Add(node);
+        }
+        return changed;
+    }
+
+    /// <summary>Counts only proven progress for a fetch from now on; returns whether its state changed.</summary>
+    public static bool RequireProof(ModelRecords parts, ReplicaKey claim, long ttlMs, Instant now) =>
+        Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
+
+    /// <summary>
+    /// Records a fetching node's valid Merkle proof for one downloaded block, which confirms the progress that it had
+    /// reported by then.
+    /// </summary>
+    /// <inheritdoc cref="RequireProof" path="/returns"/>
+    public bool OnProven(ModelRecords? parts, ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
+    {
+        _history.RecordProof(claim.Holder, now.MonotonicMs);
+        return parts is not null && Change(parts, claim, attempt => attempt.WithProof(proven, reportedAtMs));
+    }
+
+    /// <summary>Records that a fetching node gave no conclusive answer when asked to prove its progress.</summary>
+    public void OnUnproven(ReplicaKey claim) => _history.RecordMissingProof(claim.Holder);
+
+    /// <summary>Records that a fetching node failed to prove the progress that it reported.</summary>
+    /// <inheritdoc cref="RequireProof" path="/returns"/>
+    public bool OnDisproved(ModelRecords? parts, ReplicaKey claim)
+    {
+        _history.RecordMissingProof(claim.Holder);
+        return parts is not null && Change(parts, claim, attempt => attempt.AsDisproved());
+    }
+
+    private static bool Change(
+        ModelRecords parts, ReplicaKey key, Func<AnnouncedFetchAttempt, AnnouncedFetchAttempt> change)
+    {
+        var at = (key.Slice, key.Holder);
+        if (!parts.Attempts.TryGetValue(at, out var before) || change(before) is var after && after == before)
+            return false;
+        parts.Attempts[at] = after;
+        if (!parts.Claims.TryGetValue(at, out var claim)) return false;
+        parts.Claims[at] = WithAcceptedProgress(claim, after);
+        return true;
+    }
+
+    private AnnouncedFetchAttempt GetAttempt(
+        ModelRecords parts, (int, NodeId) key, int percent, SliceProgressMap reported, Timings timings, Instant now)
+    {
+        if (parts.Attempts.Count > PruneThreshold) PruneAttempts(parts, timings, now);
+        return parts.Attempts.TryGetValue(key, out var known) && !IsOld(known, timings, now)
+            ? Continue(known, key.Item2, percent, reported, now)
+            : AnnouncedFetchAttempt.Create(percent, reported, now.MonotonicMs);
+    }
+
+    private AnnouncedFetchAttempt Continue(
+        AnnouncedFetchAttempt known, NodeId author, int percent, SliceProgressMap reported, Instant now)
+    {
+        var next = known.WithClaim(percent, reported, now.MonotonicMs);
+        // Once this node requires proof, progress counts only after it is proven.
+        if (next.Best > known.Best && next.Proof is null) _history.RecordProgress(author, now.MonotonicMs);
+        return next;
+    }
+
+    /// <summary>Whether a fetch of a model slice has failed, stalled or exceeded the maximum fetch time.</summary>
+    private bool IsAbandoned(AnnouncedFetchAttempt attempt, NodeId author, Timings timings, Instant now)
+    {
+        var (atMs, waits) = (now.MonotonicMs, timings.U0);
+        if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
+        return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && _history.IsStalled(author, waits.ClaimTtlMs, atMs);
+    }
+
+    private static void PruneAttempts(ModelRecords parts, Timings timings, Instant now)
+    {
+        foreach (var (key, attempt) in parts.Attempts.ToList())
+            if (IsOld(attempt, timings, now))
+                parts.Attempts.Remove(key);
+    }
+
+    private static bool IsOld(AnnouncedFetchAttempt attempt, Timings timings, Instant now) =>
+        !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.U2.ClaimTtlMs;
+
+    private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
+        slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
+
+    /// <summary>Returns a peer's fetch announcement with only the progress that this node has accepted.</summary>
+    private static SliceFetchAnnouncement WithAcceptedProgress(
+        SliceFetchAnnouncement claim, AnnouncedFetchAttempt attempt) => claim with
+    {
+        ProgressAtMs = attempt.AcceptedAtMs,
+        StartedMs = attempt.StartedMs,
+        IsSuspect = attempt.Proof is not null,
+        IsDisproved = attempt.Proof is { Failed: true },
+    };
+}

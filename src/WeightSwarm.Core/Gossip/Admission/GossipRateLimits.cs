@@ -1,0 +1,74 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>
+/// Rate limits for each peer's unrequested traffic and each author's records. Bursts allow for legitimate spikes, such
+/// as a third of the network failing together or a node announcing again the thousands of models it stores. Rates scale
+/// with the timing profile, because faster timers produce more traffic.
+/// </summary>
+internal sealed record GossipRateLimits
+{
+    /// <summary>Maximum size of a gossip frame, in bytes.</summary>
+    public const int FrameBytes = 64 * 1024;
+    /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
+    public const int BulkFrameBytes = 256 * 1024;
+    public const int BytesPerRequestedRecord = 2048;
+    public const int MaxOutstanding = 16 * ReconcileLimits.MaxPushPerStep;
+
+    private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
+
+    /// <summary>Rate limit for records received from an overlay neighbour.</summary>
+    public required TokenBucketRate Records { get; init; }
+    /// <summary>Rate limit for records from non-neighbours, which normally send only requested records.</summary>
+    public required TokenBucketRate NonNeighbourRecords { get; init; }
+    /// <summary>Rate limit for the total size of received records, in bytes.</summary>
+    public required TokenBucketRate RecordBytes { get; init; }
+    /// <summary>Rate limit for announced record ids and for prune messages, which are about as frequent.</summary>
+    public required TokenBucketRate Announced { get; init; }
+    public required TokenBucketRate Requested { get; init; }
+    public required TokenBucketRate Reconciled { get; init; }
+    /// <summary>
+    /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
+    /// </summary>
+    public required TokenBucketRate ReconciledBuckets { get; init; }
+    /// <summary>Rate limit for content and proof requests.</summary>
+    public required TokenBucketRate Contents { get; init; }
+    /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
+    public required TokenBucketRate Control { get; init; }
+    /// <summary>Rate limit for records that a peer announces but never sends (perhaps since replaced).</summary>
+    public required TokenBucketRate Promises { get; init; }
+    /// <summary>Rate limit per author for bulk record kinds: one record per model, model slice or node.</summary>
+    public required TokenBucketRate WideKind { get; init; }
+    /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
+    public required TokenBucketRate NarrowKind { get; init; }
+    /// <summary>
+    /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each
+    /// record costs a signature check.
+    /// </summary>
+    public required TokenBucketRate UnknownAuthors { get; init; }
+
+    public static GossipRateLimits Create(Timings timings)
+    {
+        var speedup = Math.Max(1, Timings.Real.TickMs / timings.TickMs);
+        return new GossipRateLimits
+        {
+            Records = new TokenBucketRate(4096, 200 * One).Scale(speedup),
+            NonNeighbourRecords = new TokenBucketRate(512, 20 * One).Scale(speedup),
+            RecordBytes = new TokenBucketRate(4 << 20, 32_000 * One).Scale(speedup),
+            Announced = new TokenBucketRate(8192, 400 * One).Scale(speedup),
+            Requested = new TokenBucketRate(MaxOutstanding, 200 * One).Scale(speedup),
+            Reconciled = new TokenBucketRate(Rounds, PerMs(Rounds, timings.ReconcileMs)),
+            ReconciledBuckets = new TokenBucketRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
+            Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
+            Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
+            Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),
+            WideKind = new TokenBucketRate(4096, PerMs(16, timings.HoldingGapMs)),
+            NarrowKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
+            UnknownAuthors = new TokenBucketRate(1 << 18, 500 * One),
+        };
+    }
+
+    private static long PerMs(long tokens, long ms) => tokens * 1_000_000 / ms;
+}

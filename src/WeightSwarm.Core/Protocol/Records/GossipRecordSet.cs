@@ -1,0 +1,303 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// This node's copy of the gossiped records, from which all shared state is derived. For each key (author, kind and
+/// subject) it keeps the record with the highest sequence number until that expires. No tombstones are needed: an old
+/// copy that reappears is rejected as stale before then, and as expired afterwards. Network rules and catalogue entries
+/// are permanent, and stay until they are replaced or their author is no longer authorised.
+/// </summary>
+public sealed class GossipRecordSet
+{
+    /// <summary>Maximum lifetime of network rules or a catalogue entry. Only version 0.1 then drops them.</summary>
+    public const long CatalogueTtlMs = 400L * 86_400_000;
+    private const long LeaseTtlMs = 72L * 3_600_000;
+    /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
+    public const long ProposalTtlMs = 90L * 86_400_000;
+    /// <summary>Lease of a node record or proposal that is published only to retract the previous one.</summary>
+    public const long RetractionTtlMs = 1_000;
+
+    private readonly ISignatureVerifier _verifier;
+    private readonly IVerifiedRecordCache? _known;
+    private readonly RecordTable _table;
+    private readonly RecordExpiryCalculator _leases;
+    private readonly ReconciliationIndexes _indexes;
+    private readonly SortedSet<NodeId> _equivocators = [];
+    private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
+    private ShardedRecordFilter? _filter;
+
+    /// <summary>
+    /// Creates an empty set. <paramref name="known"/> shares verified records with other sets in this process.
+    /// <paramref name="salt"/> salts the hash tables and must be unknown to record authors.
+    /// </summary>
+    public GossipRecordSet(
+        NetworkId network, ISignatureVerifier verifier, IVerifiedRecordCache? known = null, ulong salt = 0)
+    {
+        (Network, _verifier, _known) = (network, verifier, known);
+        _table = new RecordTable(salt);
+        _leases = new RecordExpiryCalculator(_table);
+        _indexes = new ReconciliationIndexes(_table);
+    }
+
+    /// <summary>The network whose records these are.</summary>
+    public NetworkId Network { get; }
+    /// <summary>The newest network rules signed by the network's founder, or null if none have arrived.</summary>
+    public Charter? Charter { get; private set; }
+    /// <summary>The timings set by the network rules, or the production timings until the rules arrive.</summary>
+    public Timings Timings { get; private set; } = Timings.Real;
+    /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
+    public long ClockSkewMs => Timings.ClockSkewMs;
+    /// <summary>
+    /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A record expires only when
+    /// both local and peer time say so. Otherwise a node whose clock jumped forward would drop all other nodes.
+    /// </summary>
+    public long AheadMs { get; set; }
+    /// <summary>
+    /// Whether peers agree with the local clock. If so, a stored record whose time-based sequence number is in the
+    /// future must have been signed under a wrong clock, and any valid record may replace it.
+    /// </summary>
+    public bool IsClockConfirmed { get; set; }
+    /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
+    public RecordReconciliationIndex Index => _indexes.Main;
+    /// <summary>The reconciliation indexes: one for all records, and one per separately reconciled subset.</summary>
+    internal ReconciliationIndexes Indexes => _indexes;
+    /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
+    internal bool IsSharded => _filter is not null;
+    /// <summary>Authors that signed two different records with the same sequence number.</summary>
+    public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
+    /// <summary>Number of live records.</summary>
+    public int Count => _table.Count;
+    /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
+    public long NextExpiryMs => _table.NextExpiryMs;
+    /// <summary>All live records, ordered by key (author, kind and subject). Sorts on every call.</summary>
+    public IEnumerable<Record> Records => Sorted(_table.All.ToArray());
+
+    /// <summary>Finds a record by id; null if there is none.</summary>
+    public Record? Find(Hash256 id) => _table.Find(id);
+
+    /// <summary>The record whose id starts with these eight bytes (big-endian), or null.</summary>
+    public Record? FindShort(ulong shortId) => _table.FindShort(shortId);
+
+    /// <summary>Finds the current record with a key; null if there is none.</summary>
+    public Record? Find(RecordKey key) => _table.Find(key);
+
+    /// <summary>Returns the records that renew the given record's lease.</summary>
+    public IEnumerable<Record> FindRenewals(Record record) => _leases.FindRenewals(record);
+
+    /// <summary>Finds any one record by an author; null if there is none.</summary>
+    public Record? FindByAuthor(NodeId author)
+    {
+        foreach (var record in _table.All)
+            if (record.Author == author)
+                return record;
+        return null;
+    }
+
+    /// <summary>
+    /// Decodes a serialised record and stores it if it passes the acceptance checks. <paramref name="record"/> is set
+    /// whenever it can be decoded.
+    /// </summary>
+    public AddRecordResult Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
+    {
+        record = Read(bytes);
+        return record is null ? AddRecordResult.Malformed : Offer(record, now);
+    }
+
+    /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
+    public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? RecordEnvelopeCodec.Read(bytes, Network);
+
+    /// <summary>Returns all records of an author, ordered by key.</summary>
+    public IReadOnlyList<Record> ListByAuthor(NodeId author)
+    {
+        List<Record> found = [];
+        foreach (var record in _table.All)
+            if (record.Author == author)
+                found.Add(record);
+        return Sorted([.. found]);
+    }
+
+    /// <summary>Removes and returns an author's future-dated records, except network rules and the catalogue.</summary>
+    public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
+    {
+        var horizon = now.UnixMs + ClockSkewMs;
+        var future = ListByAuthor(author).Where(r => !r.IsPermanent && r.IsDatedAfter(horizon)).ToList();
+        foreach (var record in future) Remove(record.Key);
+        foreach (var record in future.Where(r => r.Kind == RecordKind.Renewal))
+            _leases.Update(null, record, ClockSkewMs, now);
+        return future;
+    }
+
+    /// <summary>Applies the acceptance checks to a record, and stores it if it passes.</summary>
+    public AddRecordResult Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
+
+    /// <summary>
+    /// Tries to add a record that this node saved or signed. Network rules and catalogue entries are accepted whatever
+    /// their date, so that a wrong clock never hides the catalogue.
+    /// </summary>
+    public AddRecordResult OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
+
+    private AddRecordResult Offer(Record record, bool mayBeFuture, Instant now)
+    {
+        var isVerified = ReferenceEquals(_known?.Find(record.Bytes), record);
+        var verdict = Evaluate(record, isVerified, mayBeFuture, now);
+        if (verdict is not (AddRecordResult.Accepted or AddRecordResult.Equivocation)) return verdict;
+        if (verdict == AddRecordResult.Equivocation)
+        {
+            _equivocators.Add(record.Author);
+            // The record with the smaller id is not stored, so it must not be reported as new.
+            if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return AddRecordResult.Stale;
+        }
+        if (!isVerified) _known?.Add(record);
+        Put(record, now);
+        return verdict;
+    }
+
+    /// <summary>Removes and returns the expired records.</summary>
+    public IReadOnlyList<Record> Expire(Instant now)
+    {
+        if (now.MonotonicMs < _table.NextExpiryMs) return [];
+        var removed = _table.FindExpired(now.MonotonicMs);
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
+    }
+
+    /// <summary>
+    /// Removes and returns the records whose authors the new network rules no longer authorise. A node must not keep a
+    /// record that others reject, or their sets would never converge.
+    /// </summary>
+    public IReadOnlyList<Record> DropUnauthorised()
+    {
+        var removed = Records.Where(record => !MayAuthor(record)).ToList();
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
+    }
+
+    /// <summary>
+    /// Removes and returns an author's oldest model proposals if the new one takes the author over the limit. Keeping
+    /// the newest gives every node the same result, whatever the order of arrival.
+    /// </summary>
+    public IReadOnlyList<Record> DropOldProposals(Record newest)
+    {
+        if (newest.Kind != RecordKind.Proposal) return [];
+        var removed = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id)
+            .Skip(CatalogueProposal.MaxPerProposer).ToList();
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
+    }
+
+    /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
+    internal IReadOnlyList<Record> Restrict(ShardedRecordFilter filter)
+    {
+        List<Record> removed = [];
+        foreach (var record in _table.All)
+            if (!filter.Has(record))
+                removed.Add(record);
+        removed.Sort(static (a, b) => a.Key.CompareTo(b.Key));
+        foreach (var record in removed) Remove(record.Key);
+        if (IsSharded) _indexes.Trim(filter);
+        else _indexes.Shard(filter.Bits);
+        _filter = filter;
+        return removed;
+    }
+
+    /// <summary>Leaves sharded mode and accepts the records of all catalogue shards (buckets).</summary>
+    internal void KeepAll()
+    {
+        _filter = null;
+        _indexes.Unshard();
+    }
+
+    /// <summary>Returns the Unix time in milliseconds at or before which a lease's end counts as expired.</summary>
+    internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
+
+    private bool ExceedsProposalLimit(Record record) =>
+        record.Kind == RecordKind.Proposal
+        && _proposals.TryGetValue(record.Author, out var known)
+        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= CatalogueProposal.MaxPerProposer;
+
+    private AddRecordResult Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
+    {
+        var stored = Find(record.Key);
+        var horizon = now.UnixMs + ClockSkewMs;
+        if (stored is not null)
+        {
+            if (stored.Id == record.Id) return AddRecordResult.Duplicate;
+            var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
+            if (record.Seq < stored.Seq && !isMisdated) return AddRecordResult.Stale;
+        }
+        if (_filter?.Has(record) == false) return AddRecordResult.NotSubscribed;
+        if (!mayBeFuture && record.IsDatedAfter(horizon)) return AddRecordResult.Future;
+        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return AddRecordResult.TooLongLived;
+        if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
+            !_leases.IsRenewed(record, now))
+            return AddRecordResult.Expired;
+        if (!isVerified && !RecordBodyCodec.IsWellFormed(record)) return AddRecordResult.Malformed;
+        if (!MayAuthor(record)) return AddRecordResult.NotAuthorised;
+        if (ExceedsProposalLimit(record)) return AddRecordResult.Stale;
+        if (!isVerified && !RecordEnvelopeCodec.IsSigned(record, Network, _verifier))
+            return AddRecordResult.BadSignature;
+        return stored is not null && stored.Seq == record.Seq
+            ? AddRecordResult.Equivocation : AddRecordResult.Accepted;
+    }
+
+    /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>
+    private Instant AdjustToPeers(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
+
+    private static long GetMaxTtlMs(RecordKind kind) => kind switch
+    {
+        RecordKind.Charter or RecordKind.Entry => CatalogueTtlMs,
+        RecordKind.Proposal or RecordKind.Refusal => ProposalTtlMs,
+        _ => LeaseTtlMs,
+    };
+
+    private bool MayAuthor(Record record) => record.Kind switch
+    {
+        RecordKind.Charter => record.Author.Hash == Network.Hash,
+        RecordKind.Entry => MayCurate(record, record.GetBody(V1.Entry.Parser).Model),
+        RecordKind.Refusal => MayCurate(record, RecordBodyCodec.ReadRefusal(record).Model),
+        _ => true,
+    };
+
+    private bool MayCurate(Record record, string model) => record.Author.Hash == Network.Hash ||
+        Charter is { } charter && charter.IsCurator(record.Author, model, record.IssuedMs);
+
+    private void Put(Record record, Instant now)
+    {
+        var old = _table.Put(record, _leases.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
+        if (old is not null) Forget(old);
+        _indexes.Add(record);
+        if (record.Kind == RecordKind.Renewal) _leases.Update(record, old, ClockSkewMs, AdjustToPeers(now));
+        if (record.Kind == RecordKind.Charter)
+        {
+            Charter = RecordBodyCodec.MapCharter(record);
+            Timings = Charter.Policy.Timings;
+        }
+        if (record.Kind != RecordKind.Proposal) return;
+        if (!_proposals.TryGetValue(record.Author, out var proposals)) _proposals[record.Author] = proposals = [];
+        proposals[record.Key] = record;
+    }
+
+    private void Remove(RecordKey key)
+    {
+        if (_table.Remove(key) is { } old) Forget(old);
+    }
+
+    private void Forget(Record old)
+    {
+        _indexes.Remove(old);
+        if (old.Kind == RecordKind.Proposal && _proposals[old.Author].Remove(old.Key) &&
+            _proposals[old.Author].Count == 0)
+            _proposals.Remove(old.Author);
+    }
+
+    private static Record[] Sorted(Record[] records)
+    {
+        Array.Sort(records, static (a, b) => a.Key.CompareTo(b.Key));
+        return records;
+    }
+}

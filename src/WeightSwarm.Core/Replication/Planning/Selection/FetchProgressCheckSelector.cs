@@ -1,0 +1,59 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Selects which other nodes must prove progress on the fetches they have announced. Only the first
+/// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
+/// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
+/// </summary>
+internal sealed class FetchProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
+{
+    /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
+    public const int Challengers = 3;
+
+    /// <summary>Maximum number of other nodes' fetches for which this node requests proof of progress.</summary>
+    public const int MaxChecks = 256;
+
+    private readonly List<FetchProgressCheck> _found = [];
+
+    public IReadOnlyList<FetchProgressCheck> Found => _found;
+
+    /// <summary>
+    /// Selects which announced fetches of the model slice just counted must prove progress. <paramref name="count"/>
+    /// excludes this node's own fetch, and <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// </summary>
+    public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
+    {
+        var claims = tally.Model.Claims;
+        if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
+        var ttl = nodes.Timings.GetAcquireDelays(ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Recent))
+            .ClaimTtlMs;
+        bool? isNext = null;
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        {
+            var claim = claims[i];
+            if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
+            // A challenged claim stays selected, so that a later proof makes it count again.
+            if (claim.IsSuspect || IsDue(claim, tally, count, ttl) && (isNext ??= mayTake() && IsNext(tally, slice)))
+                _found.Add(new FetchProgressCheck(new ReplicaKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
+        }
+    }
+
+    private bool IsDue(SliceFetchAnnouncement claim, ModelReplicaCounter tally, SliceReplicaTally count, long ttlMs)
+    {
+        if (count.Need > 0 || nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
+        foreach (var (valid, _) in tally.ValidClaims)
+            if (valid.Node == claim.Node)
+                return true;
+        return false;
+    }
+
+    private bool IsNext(ModelReplicaCounter tally, int slice)
+    {
+        candidates.SelectGroup(tally.Model.Entry, slice);
+        return candidates.Peek(tally.Model.Entry.GetSliceBytes(slice)).Rank < Challengers;
+    }
+}

@@ -1,0 +1,23 @@
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Provides gossip with membership information from the node records.</summary>
+internal sealed class GossipMembershipProvider(
+    NodeId self, MemberTable members, FailureDetector watch, CurrentInputTime time)
+    : IMembershipQueries
+{
+    public IReadOnlyList<NodeId> OwnMonitors => watch.GetMonitors(self);
+
+    public bool IsMember(NodeId node) => members.Contains(node);
+
+    public bool IsAdmitted(NodeId node) => members.Admission.IsAdmitted(node);
+
+    public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > time.Now.MonotonicMs;
+
+    public bool HasMonitoringLink(NodeId peer) => watch.HasMonitoringLink(peer);
+}

@@ -1,0 +1,46 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
+internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo);
+
+/// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
+internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
+{
+    private const long MaxManifestBytes = 64L << 20;
+
+    /// <summary>Returns a model's validated manifest and .torrent, or null and the reason for the failure.</summary>
+    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetAsync(
+        Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        var manifestBytes = await fetcher.GetAsync(entry.ManifestHash, MaxManifestBytes, holders, cancellation);
+        if (manifestBytes is null) return (null, $"no reachable peer has the manifest {entry.ManifestHash}");
+        var torrentBytes = await fetcher.GetAsync(entry.MetainfoHash, entry.MetainfoBytes, holders, cancellation);
+        if (torrentBytes is null) return (null, $"no reachable peer has the .torrent {entry.MetainfoHash}");
+        return Check(entry, manifestBytes, torrentBytes);
+    }
+
+    /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>
+    internal static (ValidatedModelMetadata? Content, string Problem) Read(ContentAddressedStore store, Entry entry) =>
+        store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
+            ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
+
+    /// <summary>Parses and cross-checks the metadata; returns null and the reason on any mismatch.</summary>
+    public static (ValidatedModelMetadata? Content, string Problem) Check(
+        Entry entry, byte[] manifestBytes, byte[] torrentBytes)
+    {
+        var parsed = Metainfo.Parse(torrentBytes);
+        if (parsed.Metainfo is not { } metainfo) return (null,
+            $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
+        var read = Manifest.Parse(manifestBytes);
+        if (read.Manifest is not { } manifest) return (null,
+            $"the manifest of {entry.Model} is invalid: {read.Reason}");
+        return CatalogueEntryValidator.Validate(entry, metainfo, manifest) is { } fault
+            ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
+            : (new ValidatedModelMetadata(entry, manifest, metainfo), "");
+    }
+}

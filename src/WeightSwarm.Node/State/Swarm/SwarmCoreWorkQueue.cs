@@ -1,0 +1,108 @@
+using System.Threading.Channels;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.State.Swarm;
+
+/// <summary>Ordered queue of inputs and queries for the node's single-threaded replication logic.</summary>
+internal sealed class SwarmCoreWorkQueue
+{
+    private readonly Channel<Work> _work =
+        Channel.CreateUnbounded<Work>(new UnboundedChannelOptions { SingleReader = true });
+
+    internal abstract record Work;
+
+    internal sealed record Input(CoreInput Value, Action? Handled) : Work;
+
+    internal sealed record Query(Action<SwarmCore?> Run) : Work;
+
+    internal sealed record Marker(Action Reached) : Work;
+
+    internal sealed record StartCore(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done) : Work;
+
+    internal sealed record StopCore(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
+        : Work;
+
+    /// <summary>
+    /// A counter that increases whenever the node's protocol state machine is replaced, or accepts network rules, a
+    /// catalogue entry or a refusal record.
+    /// </summary>
+    internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    internal ChannelReader<Work> Reader => _work.Reader;
+
+    public static ControlException NoNetwork() => new(
+        ControlExit.Refused, "no-network",
+        "this node belongs to no network yet: create one with `weightswarm network create NAME`, or join one with " +
+        "`weightswarm network join INVITE`");
+
+    /// <summary>
+    /// Queues an input for the protocol state machine, or drops it while the node has no network. The callback runs
+    /// on the state machine's thread once the input has been handled.
+    /// </summary>
+    public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
+
+    /// <summary>Runs a callback on the replication thread after all earlier items, changing no state.</summary>
+    public void PostMarker(Action reached) => _work.Writer.TryWrite(new Marker(reached));
+
+    /// <summary>
+    /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
+    /// persisted. The query's argument is null while the node has no network.
+    /// </summary>
+    public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
+    {
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Writer.TryWrite(new Query(core => RunQuery(result, query, core)));
+        return result.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Runs a read-only query on the node's protocol state machine.</summary>
+    /// <exception cref="ControlException">The node has no network.</exception>
+    public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
+        QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
+
+    /// <summary>Whether the network's torrents are private; true until the network rules have arrived.</summary>
+    public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
+        QueryAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
+
+    /// <summary>Publishes a signed record to the network; returns once it is stored on disk.</summary>
+    public Task PublishAsync(Record record, CancellationToken cancellation)
+    {
+        Post(new CoreInput.Publish(record));
+        return QueryAsync(_ => true, cancellation);
+    }
+
+    /// <summary>Starts a protocol state machine; completes when its initial inputs have been handled.</summary>
+    public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Writer.TryWrite(new StartCore(core, first, done));
+        return done.Task;
+    }
+
+    /// <summary>
+    /// Publishes the protocol state machine's final records and then discards it, with no other input in between.
+    /// The callback runs on the state machine's thread.
+    /// </summary>
+    internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Writer.TryWrite(new StopCore(lastRecords, done));
+        return done.Task;
+    }
+
+    private static void RunQuery<T>(TaskCompletionSource<T> result, Func<SwarmCore?, T> query, SwarmCore? core)
+    {
+        try
+        {
+            result.SetResult(query(core));
+        }
+        catch (Exception e)
+        {
+            // Pass the exception to the caller so that the loop keeps running.
+            result.SetException(e);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Inventory;
+
+/// <summary>The part of a slice that is in one file: an absolute path and a byte range in that file.</summary>
+internal readonly record struct SliceFileRange(int Slice, string Path, long Start, long End);
+
+/// <summary>Finds out what a model folder contains from file metadata and holes, without hashing anything.</summary>
+internal static class ModelFolderInspector
+{
+    /// <summary>Returns a value that changes when any of the model's files appears, disappears or changes.</summary>
+    /// <exception cref="IOException">The metadata cannot be read.</exception>
+    public static long GetFingerprint(StoredModelSnapshot model)
+    {
+        var mixed = 0UL;
+        foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
+        {
+            var stamp = FileChangeStamp.Read(Path.Combine(model.Root, file.Path)) ?? default;
+            foreach (var value in (ReadOnlySpan<long>)[stamp.Bytes, stamp.ModifiedNs, stamp.ChangedNs])
+                mixed = SplitMix64.Mix(mixed + (ulong)value + 1);
+        }
+        return (long)mixed;
+    }
+
+    public static IEnumerable<SliceFileRange> ListRanges(StoredModelSnapshot model, int slice)
+    {
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
+        return model.Files.GetFiles(first, count).Select(file => GetRange(model, file, slice));
+    }
+
+    /// <summary>
+    /// Returns those of <paramref name="slices"/> that have any data. Files with other hard links hold the data of
+    /// other models too, so they count only for <paramref name="includeLinked"/> slices.
+    /// </summary>
+    /// <exception cref="IOException">A file cannot be opened.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
+    public static SliceSet FindSlicesWithData(StoredModelSnapshot model, SliceSet slices, SliceSet includeLinked)
+    {
+        var (entry, found) = (model.Content.Entry, new HashSet<int>());
+        foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
+        {
+            var first = entry.GetSliceIndex(file.FirstPiece);
+            var open = Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1)
+                .Where(slice => slices.Contains(slice) && !found.Contains(slice)).ToList();
+            var path = Path.Combine(model.Root, file.Path);
+            if (open.Count == 0 || LinuxFiles.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File }) continue;
+            if (FileMetadata.Read(path) is { Links: > 1 }) open.RemoveAll(slice => !includeLinked.Contains(slice));
+            using var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            found.UnionWith(open.Select(slice => GetRange(model, file, slice))
+                .Where(range => SparseFiles.FindData(handle, range.Start) < range.End).Select(range => range.Slice));
+        }
+        return SliceSet.Create(found);
+    }
+
+    /// <summary>Returns how many bytes of a slice already take up space in the folder.</summary>
+    /// <exception cref="IOException">A file cannot be opened.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
+    public static long CountDataBytes(StoredModelSnapshot model, int slice)
+    {
+        var total = 0L;
+        foreach (var range in ListRanges(model, slice).Where(range => File.Exists(range.Path)))
+        {
+            using var handle = File.OpenHandle(range.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            for (var at = SparseFiles.FindData(handle, range.Start); at < range.End;)
+            {
+                var end = Math.Min(range.End, SparseFiles.FindHole(handle, at));
+                if (end <= at) break;
+                total += end - at;
+                at = SparseFiles.FindData(handle, end);
+            }
+        }
+        return total;
+    }
+
+    private static SliceFileRange GetRange(StoredModelSnapshot model, ModelDiskFile file, int slice)
+    {
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
+        var pieceLength = model.Content.Metainfo.PieceLength;
+        return new SliceFileRange(
+            slice, Path.Combine(model.Root, file.Path), Math.Max(0, first - file.FirstPiece) * pieceLength,
+            Math.Min(file.Bytes, (first + count - file.FirstPiece) * pieceLength));
+    }
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Formats the probability of loss within a year for <c>health</c>.</summary>
+internal static class LossProbabilityFormatter
+{
+    private const double MinProbability = 1e-9;
+
+    /// <summary>Formats the annual probability of loss, such as "1 in 40,000"; a dash if not estimated.</summary>
+    public static string Format(ModelHealth model) =>
+        !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Format(model.LossWithinAYear);
+
+    /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
+    public static string Format(double chance) =>
+        chance < MinProbability ? "less than 1 in 1,000,000,000"
+        : chance < 0.095 ? $"1 in {FormatNumber(RoundToTwoDigits(1 / chance))}"
+        : chance < 0.995 ? $"{FormatNumber(Math.Round(100 * chance))} in 100"
+        : "almost certain";
+
+    /// <summary>Describes the node lifetime that the estimated probability of loss assumes.</summary>
+    public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
+        ? $"Chance of loss: {lifetime.Words}"
+        : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
+
+    /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>
+    public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)
+    {
+        if (lifetime is null) return;
+        json.WriteStartObject("lifetime");
+        if (lifetime.Days > 0) json.WriteNumber("days", lifetime.Days);
+        else json.WriteNull("days");
+        json.WriteBoolean("measured", lifetime.Measured);
+        json.WriteNumber("nodes", lifetime.Nodes);
+        json.WriteNumber("departed", lifetime.Departed);
+        json.WriteNumber("observed_days", lifetime.ObservedDays);
+        json.WriteString("words", lifetime.Words);
+        json.WriteEndObject();
+    }
+
+    private static double RoundToTwoDigits(double number)
+    {
+        var unit = Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(number)) - 1));
+        return Math.Round(number / unit) * unit;
+    }
+
+    private static string FormatNumber(double number) => number.ToString("#,0", CultureInfo.InvariantCulture);
+}

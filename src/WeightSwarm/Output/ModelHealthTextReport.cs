@@ -1,0 +1,181 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Text output of <c>health</c>: which models are safe, and why the others are not.</summary>
+internal sealed class ModelHealthTextReport
+{
+    private const int MaxShortList = 10;
+
+    // A model with a higher annual probability of loss is never shown as safe, whatever its target.
+    private const double MaxSafeLoss = 0.05;
+    private const int MaxOriginsShown = 5;
+
+    private readonly HealthReply _reply;
+    private readonly TimeProvider _clock;
+    private readonly ModelNameFormatter _names;
+
+    public ModelHealthTextReport(HealthReply reply, TimeProvider clock)
+    {
+        (_reply, _clock) = (reply, clock);
+        _names = new ModelNameFormatter(reply.Models.Select(model => (model.Name, model.Revision)));
+    }
+
+    /// <summary>Writes the summary, one row per model, and remarks on the models that are not safe.</summary>
+    public void Write(TextOutput text)
+    {
+        var now = _clock.GetUtcNow();
+        if (_reply.CutOff)
+            text.Sentence(
+                "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
+        text.Line(Summarise());
+        if (_reply.ModelsUnlisted > 0) text.Sentence(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
+        WriteOrigins(text, now);
+        if (_reply.Models.Count > 0)
+        {
+            text.Line();
+            text.Table(BuildTable(text.IsWide));
+        }
+        var remarks = _reply.Models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
+            .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
+        if (remarks.Count > 0) text.Line();
+        foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
+        foreach (var model in _reply.Models)
+            MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);
+        foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
+            text.Sentence(
+                $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
+                + TestRestoreReport.Format(model.LastDrill));
+        if (_reply.WatchedByOthers > 0)
+            text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
+        if (text.IsWide) WriteBasis(text);
+    }
+
+    /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
+    private void WriteOrigins(TextOutput text, DateTimeOffset now)
+    {
+        var changed = _reply.Models.Where(DownloadOriginStatusFormatter.HasChanged)
+            .OrderByDescending(m => m.Origin.SinceMs)
+            .ToList();
+        var shown = text.IsWide ? changed.Count : MaxOriginsShown;
+        if (changed.Count > 0) text.Line();
+        foreach (var model in changed.Take(shown))
+            text.Sentence($"{GetName(model)} {DownloadOriginStatusFormatter.DescribeChange(model, now)}");
+        if (changed.Count > shown)
+            text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
+                $"`weightswarm health --wide`");
+    }
+
+    private string Summarise()
+    {
+        var (all, unsafeCount) = (_reply.Models.Count, _reply.Models.Count(model => GetRisk(model) != "safe"));
+        var incomplete = _reply.Models.Count(model => model.Missing is not null);
+        var missingNote = incomplete == 0 ? "" : all == 1
+            ? " It is missing files." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
+        var summary = (all, unsafeCount) switch
+        {
+            (0, _) when _reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
+            (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
+            (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
+            (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
+            (1, _) => "The model is not safe.",
+            _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
+        };
+        return summary + missingNote;
+    }
+
+    /// <summary>Returns the model's risk level, downgrading "safe" if loss within a year is too likely.</summary>
+    private static string GetRisk(ModelHealth model) =>
+        model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
+            ? "not safe" : model.Risk;
+
+    private Table BuildTable(bool isWide)
+    {
+        var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
+        string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
+        string[] more = isWide
+            ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
+        string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
+        var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
+        foreach (var model in _reply.Models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged))
+        {
+            TableCell[] state = origin.Length > 0 ? [DownloadOriginStatusFormatter.FormatState(model)] : [];
+            TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model)] : [];
+            TableCell[] rest = isWide
+                ?
+                [
+                    ByteSize.FormatCompact(model.Bytes), TableCell.FromNumber(model.Verified),
+                    TableCell.FromNumber(model.Counted - Math.Min(model.Counted, model.Verified)),
+                    TableCell.FromNumber(model.Online),
+                    TableCell.FromNumber(model.Fetching), DisplayFormatter.Abbreviate(model.Revision),
+                ]
+                : [ByteSize.FormatCompact(model.Bytes)];
+            table.Add(
+            [
+                GetName(model), $"{model.Counted} of {model.TargetCopies}",
+                TableCell.FromRisk(GetRisk(model), model.Missing), .. state, .. chance, .. rest,
+            ]);
+        }
+        return table;
+    }
+
+    /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
+    private IEnumerable<string> GetRemarks(ModelHealth model)
+    {
+        if (GetRisk(model) != "safe") yield return DescribeShortfall(model);
+        // In a long list, one remark with a placeholder stands for all such models.
+        var (name, revision) = _reply.Models.Count > MaxShortList
+            ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
+            && !HasFullCommit(model))
+            yield return extent;
+        foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))
+            yield return $"cannot run without {ModelDependencyFormatter.FormatName(needed)}: " +
+                $"{ModelDependencyFormatter.FormatRemedy(needed)}";
+    }
+
+    private bool HasFullCommit(ModelHealth model) => _reply.Models.Any(other => other.Extent == "commit"
+        && other.Name == model.Name && model.Revision.StartsWith(other.Revision, StringComparison.Ordinal));
+
+    private string DescribeShortfall(ModelHealth model)
+    {
+        const string Invite = "invite one with `weightswarm invite`";
+        var copies = $"{model.Counted} of {model.TargetCopies} copies";
+        if (model.Counted == 0)
+            return "at least one part is lost. Anyone who has the model can `weightswarm add` it again";
+        if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
+        if (model.WantedByNobody.Length > 0)
+            return $"{copies}, and no other node can take one: {model.WantedByNobody}. To add a node, {Invite}";
+        if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
+        return model.Counted < model.TargetCopies
+            ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
+            : $"{copies}, which may not last a year; request more with `weightswarm add --copies`";
+    }
+
+    private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
+    {
+        if (next.BeginsMs > 0)
+            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+        if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
+        return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
+            $"{ByteSize.FormatCompact(next.Bytes)}"
+            + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, _clock)}");
+    }
+
+    private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
+
+    private static string FormatNames(IReadOnlyList<string> names) => names.Count <= 3 ? string.Join(", ", names)
+        : $"{string.Join(", ", names.Take(2))} and {names.Count - 2} more";
+
+    private void WriteBasis(TextOutput text)
+    {
+        text.Line();
+        text.Sentence(
+            "A copy counts while its holder reports it and passes audits; by default, copies that share a subnet, " +
+            "operator or site count as one. A model has as many copies as its least replicated part. CHECKED counts " +
+            "this node's own copies and recently audited ones. The origin never counts as a copy, so these figures " +
+            "would hold if it vanished today.");
+        if (_reply.Lifetime is { } lifetime) text.Sentence(LossProbabilityFormatter.DescribeBasis(lifetime));
+    }
+}

@@ -1,0 +1,57 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>The technical details that <c>status --wide</c> adds.</summary>
+internal static class NodeDetailsPrinter
+{
+    public static void Write(TextOutput text, StatusReply reply, TimeProvider clock)
+    {
+        var now = clock.GetUtcNow();
+        text.Fact("Node", reply.NodeId);
+        text.Fact("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
+        text.Fact("State in", reply.StateFolder);
+        text.Fact("Listens on",
+            $"{FormatListenAddresses(reply)}: gossip {reply.Ports?.Gossip}, BitTorrent {reply.Ports?.Torrent}; " +
+            $"HTTP {reply.Ports?.Http} (local only)");
+        foreach (var endpoint in reply.Endpoints)
+            text.Fact("Seen at", endpoint.GossipPort > 0
+                ? $"{endpoint.Ip}: gossip {endpoint.GossipPort}, BitTorrent {endpoint.TorrentPort}"
+                : $"{endpoint.Ip}: not reachable by other nodes");
+        if (reply.Reach is { } reach)
+        {
+            text.Fact("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
+            if (reach.Announced > 0) text.Fact("Announced", FormatAnnouncements(reach));
+            text.Fact("Router", FormatPortMappings(reach));
+        }
+        NetworkReport.WriteText(text, reply.Network);
+        text.Fact("Holds", $"{Plural.Format(reply.SlicesHeld, "part")} of " +
+            $"{Plural.Format(reply.ModelsHeld, "model")}, {ByteSize.FormatCompact(reply.BytesHeld)}; downloading " +
+            $"{Plural.Format(reply.SlicesFetching, "part")}");
+        if (reply.Audits is { } audits)
+            text.Fact("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
+                "slow (recent audits of other nodes' copies)");
+        if (reply.Limits is { } limits) text.Fact("Limits", BandwidthLimitsReport.Format(limits, clock));
+        ModelLastReadReport.WriteText(text, reply.Reads, now);
+        text.Line();
+        DonatedFolderReport.WriteText(text, reply.Donations);
+    }
+
+    // DHT nodes drop an announcement after 32 to 45 minutes.
+    private static string FormatAnnouncements(ReachInfo reach) =>
+        $"{Plural.Format(reach.Announced, "torrent")}, once every " +
+        $"{DurationFormatter.Format(TimeSpan.FromSeconds(reach.AnnounceS))}"
+        + (reach.AnnounceS > 1900 ? ": not often enough to keep all of them listed in the DHT" : "");
+
+    private static string FormatPortMappings(ReachInfo reach) => (reach.OutsidePort, reach.OutsideTorrentPort) switch
+    {
+        (0, 0) => "forwards no ports to this node (UPnP, NAT-PMP)",
+        (var gossip, 0) => $"forwards port {gossip} to the gossip port",
+        (0, var torrent) => $"forwards port {torrent} to BitTorrent, and none to the gossip port",
+        var (gossip, torrent) => $"forwards port {gossip} to the gossip port, and {torrent} to BitTorrent",
+    };
+
+    /// <summary>Formats the daemon's listen addresses. An older daemon reports only one.</summary>
+    private static string FormatListenAddresses(StatusReply reply) =>
+        reply.ListenAddresses.Count == 0 ? reply.Listen : string.Join(" and ", reply.ListenAddresses);
+}

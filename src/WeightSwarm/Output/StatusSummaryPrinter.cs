@@ -1,0 +1,106 @@
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Text output of <c>status</c>: a short summary for the node's owner.</summary>
+internal static class StatusSummaryPrinter
+{
+    private const int MaxFetches = 3;
+
+    // Lower rates are just gossip traffic.
+    private const ulong MinBytesPerSecond = 10_000;
+
+    public static void Write(
+        TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics, TimeProvider clock)
+    {
+        DiagnosticReport.WriteSummary(text, diagnostics);
+        DiagnosticReport.WriteActionable(text, diagnostics, now: null);
+        text.Line();
+        text.Hanging("", FormatStored(reply));
+        if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
+        text.Line();
+        text.Fact("Your disk", FormatDisk(reply));
+        text.Fact("Now", FormatActivity(reply));
+        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("Fetching", FormatFetch(fetch, clock));
+        if (reply.Fetches.Count > MaxFetches)
+            text.Fact("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+        text.Fact("Network", FormatNetwork(reply));
+        var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
+            .Select(t => t.Brief).Distinct().ToList();
+        if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");
+    }
+
+    private static string FormatStored(StatusReply reply)
+    {
+        if (reply.ModelsHeld == 0)
+            return (reply.Unlisted.Count == 0
+                ? "This node stores no models yet." : "This node stores no catalogued models.")
+                + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
+        var kept =
+            $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
+        return $"{kept} {LastCopyNoticeFormatter.Format(reply)}".TrimEnd();
+    }
+
+    private static string FormatDisk(StatusReply reply)
+    {
+        if (reply.Donations.Count == 0)
+            return reply.ModelsHeld == 0 ? "nothing donated yet: `weightswarm donate SIZE`"
+                : "nothing donated; your own folders are shared in place";
+        var donated = Sum(donation => donation.QuotaBytes);
+        var used = Sum(donation => donation.UsedBytes);
+        var unavailable = reply.Donations.Count(donation => donation.State != "present");
+        if (unavailable == reply.Donations.Count)
+            return $"{ByteSize.FormatCompact(donated)} donated, currently not accepting new data";
+        // An empty donation still contains a few metadata files.
+        return $"{ByteSize.FormatCompact(donated)} donated, " +
+            $"{(used < 1_000_000 ? "nothing" : ByteSize.FormatCompact(used))} used, " +
+            $"{ByteSize.FormatCompact(Sum(GetFreeBytes))} free"
+            + (reply.Donations.Count == 1 ? "" : $", in {reply.Donations.Count} folders");
+
+        ulong Sum(Func<DonationInfo, ulong> bytes) =>
+            reply.Donations.Aggregate(0UL, (sum, donation) => sum + bytes(donation));
+    }
+
+    /// <summary>
+    /// Returns a donated folder's usable space: the lesser of its unused quota and the volume's free space beyond the
+    /// amount that must stay free.
+    /// </summary>
+    private static ulong GetFreeBytes(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
+        donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
+        donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
+
+    private static string FormatActivity(StatusReply reply)
+    {
+        if (reply.Paused.Count > 0)
+            return string.Join("; ", reply.Paused.Select(reason => $"paused {reason.Text}: {reason.Remedy}"));
+        var (up, down) = (reply.Traffic?.Up ?? 0, reply.Traffic?.Down ?? 0);
+        return (up >= MinBytesPerSecond, down >= MinBytesPerSecond) switch
+        {
+            (true, true) => $"sending {ByteSize.FormatCompact(up)}/s, receiving {ByteSize.FormatCompact(down)}/s",
+            (true, false) => $"sending {ByteSize.FormatCompact(up)}/s",
+            (false, true) => $"receiving {ByteSize.FormatCompact(down)}/s",
+            _ => "nothing is being copied",
+        };
+    }
+
+    private static string FormatFetch(FetchInfo fetch, TimeProvider clock)
+    {
+        var progress = fetch.Bytes == 0 ? ""
+            : $", {ByteSize.FormatCompact(fetch.BytesDone)} of {ByteSize.FormatCompact(fetch.Bytes)}";
+        var end = fetch.WaitsFor.Length > 0 ? $", waiting: {fetch.WaitsFor}"
+            : fetch.ExpectedMs > 0 ? $", expected around {FriendlyTime.Format(fetch.ExpectedMs, clock)}" : "";
+        return fetch.Name + progress + end;
+    }
+
+    private static string FormatNetwork(StatusReply reply) => reply.Network switch
+    {
+        null => "none yet",
+        { CharterKnown: false } => "joining; its rules have not been received yet",
+        { Name: var name } when reply.NodesKnown == 0 => $"{name}, no other nodes yet",
+        var network => $"{network.Name}, {Plural.Format(reply.NodesKnown, "other node")}, "
+            + (reply.Troubles.Any(diagnostic => diagnostic.Name == "nobody-online") ? "unreachable"
+                : reply.NodesOnline < reply.NodesKnown ? $"{reply.NodesOnline} online"
+                : reply.NodesKnown == 1 ? "online" : "all online"),
+    };
+}

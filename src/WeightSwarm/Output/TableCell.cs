@@ -1,0 +1,22 @@
+using Spectre.Console;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+internal readonly record struct TableCell(string Text, Style? Style = null)
+{
+    public static implicit operator TableCell(string text) => new(text);
+
+    /// <summary>Formats a number in the invariant culture.</summary>
+    public static TableCell FromNumber(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
+    public static TableCell FromRisk(string risk, MissingFiles? missing = null) => new(
+        MissingFilesFormatter.AppendLabel(risk, missing), risk switch
+        {
+            "safe" when missing is null => new Style(Color.Green),
+            "safe" => new Style(Color.Yellow),
+            "thin" => new Style(Color.Yellow),
+            _ => new Style(Color.Red),
+        });
+}
