@@ -30,7 +30,7 @@ public sealed class AuditedCopyTests
 
     /// <summary>A copy is audited, corrupted on disk, fails an audit, and is repaired and audited again.</summary>
     [Fact]
-    public async Task CorruptCopy_IsNotVerifiedUntilRepaired()
+    public async Task CorruptCopy_FailsAnAudit_WhichMakesItsHolderRepairIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
         await swarm.DonateAsync(1, "100MB");
@@ -45,11 +45,26 @@ public sealed class AuditedCopyTests
 
         foreach (var file in Directory.EnumerateFiles(swarm.GetDonation(1), "*.bin", SearchOption.AllDirectories))
             Damage.Invert(file);
-        await WaitForCopiesAsync(swarm, swarm[0], 1, 1);
-        Assert.Equal((false, "failed an audit"), await GetVerdictAsync(swarm[0], swarm[1], "failed an audit"));
+        await swarm.UntilAsync(
+            () => Task.FromResult(
+                swarm.Nodes.Any(node => node.Log.Contains("fails an audit", StringComparison.Ordinal))),
+            "an audit to fail", Model);
+        await swarm[1].WaitForLogAsync("is withdrawn: it failed an audit");
 
-        Assert.Equal(6, (await swarm[1].RunAsync("verify", Model)).ExitCode);
+        // Nobody runs `verify`.
+        await swarm.UntilAsync(
+            () => Task.FromResult(
+                Directory.EnumerateFiles(swarm.GetDonation(1), "*.bin", SearchOption.AllDirectories).All(
+                file => ReadShared(file).SequenceEqual(File.ReadAllBytes(swarm.At("model", Path.GetFileName(file)))))),
+            "every file to be repaired", Model);
         await WaitForCopiesAsync(swarm, swarm[0], 2, 2);
+    }
+
+    private static byte[] ReadShared(string path)
+    {
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var bytes = new byte[RandomAccess.GetLength(file)];
+        return bytes[..RandomAccess.Read(file, bytes, 0)];
     }
 
     private static async Task AddAsync(Swarm swarm)

@@ -13,7 +13,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     [Theory]
-    [InlineData("touch", 1)]
+    [InlineData("edit", 1)]
     [InlineData("truncate", 2)]
     [InlineData("append", 3)]
     [InlineData("delete", 4)]
@@ -24,9 +24,8 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         string At(string name) => swarm.At(how, name);
         var (folder, original) = (CreateModel(At("model"), seed), CreateModel(At("original"), seed));
         var file = Path.Combine(folder, Second);
-        // Use whole seconds: DateTime lacks nanosecond precision, so other times could not be restored exactly.
-        var stamp = DateTime.UnixEpoch.AddDays(20_000);
-        File.SetLastWriteTimeUtc(file, stamp);
+        // An edit must change the timestamp, however coarse the clock.
+        File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddDays(20_000));
         // Earlier cases leave intact slices behind.
         var others = await Swarm.CountSlicesAsync(swarm[0]);
         Assert.Equal(others, await Swarm.CountSlicesAsync(swarm[1]));
@@ -49,13 +48,30 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         Assert.Equal(fingerprint, ModelFolder.Fingerprint(folder));
 
         File.Create(Path.Combine(folder, "notes", "empty")).Dispose();
-        UndoChange(how, file, aside, stamp, original);
+        UndoChange(how, file, aside, original);
         // The empty file is new, but that alone does not withdraw a slice.
         if (how is "append" or "truncate") await swarm.AddAsync(0, folder, model);
         await WaitForSlicesHeldAsync(swarm, others + Slices, model);
         await swarm.UntilAsync(
             async () => !(await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the warning to clear", model);
         ModelFolder.AssertSame(original, folder);
+    }
+
+    [Fact]
+    public async Task ShiftedTimestamps_AreReverified_AndNothingIsLost()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1);
+        var folder = CreateModel(swarm.At("model"), seed: 1);
+        await swarm.AddAsync(0, folder, Model);
+        await swarm[0].KillAsync();
+        foreach (var file in Directory.GetFiles(folder))
+            File.SetLastWriteTimeUtc(file, File.GetLastWriteTimeUtc(file).AddHours(1));
+        await swarm[0].RestartAsync();
+        Assert.Equal(Slices, await Swarm.CountSlicesAsync(swarm[0]));
+        await swarm[0].WaitForLogAsync("have new timestamps but the same contents");
+        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+        Assert.DoesNotContain("folder-changed", await swarm.GetProblemsAsync(0));
     }
 
     [Fact]
@@ -81,11 +97,21 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     private static string CreateModel(string folder, int seed) =>
         ModelFolder.Create(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
 
+    /// <summary>Flips the file's last bit, and gives it a new timestamp.</summary>
+    private static void Edit(string file)
+    {
+        using var stream = new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        stream.Position = stream.Length - 1;
+        var last = stream.ReadByte();
+        stream.Position--;
+        stream.WriteByte((byte)(last ^ 1));
+    }
+
     private static void Change(string how, string file, string aside)
     {
         switch (how)
         {
-            case "touch": File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1)); break;
+            case "edit": Edit(file); break;
             case "truncate": Truncate(file, 1000); break;
             case "append": File.AppendAllText(file, "more"); break;
             case "delete": File.Move(file, aside); break;
@@ -100,9 +126,10 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     /// Restores the file exactly if possible. Otherwise restores only its bytes, and the owner must run <c>add</c>
     /// again.
     /// </summary>
-    private static void UndoChange(string how, string file, string aside, DateTime stamp, string original)
+    private static void UndoChange(string how, string file, string aside, string original)
     {
-        if (how == "touch") File.SetLastWriteTimeUtc(file, stamp);
+        // The new timestamp does not matter once the contents are right.
+        if (how == "edit") Edit(file);
         else if (how is "delete" or "replace") File.Move(aside, file, overwrite: true);
         if (how == "append") Truncate(file, ShardMiB * ModelFolder.MiB);
         if (how == "truncate") File.Copy(Path.Combine(original, Second), file, overwrite: true);

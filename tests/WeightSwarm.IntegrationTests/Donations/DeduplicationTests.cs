@@ -1,6 +1,7 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Hubs;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
@@ -93,11 +94,19 @@ public sealed class DeduplicationTests
         // The scrub may repair the file before both models have compared it. In that case, corrupt it again.
         for (var round = 0; round < 3 && !HaveBothCompared(); round++)
         {
+            // An audit would find the corruption at once.
+            await swarm[0].SignalAsync("STOP");
             await swarm[Donor].KillAsync();
+            var quarantine = DonatedFolderStructure.GetQuarantineFolder(swarm.GetDonation(Donor));
+            if (Directory.Exists(quarantine)) Directory.Delete(quarantine, recursive: true);
             File.Delete(files[1]);
             File.Copy(files[0], files[1]);
             Damage.Flip(files[1], WeightBytes - 1);
             await swarm[Donor].RestartAsync();
+            await swarm.UntilAsync(
+                () => Task.FromResult(HaveBothCompared() || CountInLog("is withdrawn") > 0),
+                "both comparisons, or a withdrawal");
+            await swarm[0].SignalAsync("CONT");
             await swarm.UntilAsync(
                 () => Task.FromResult(HaveBothCompared() || CountInLog("held again") > 0),
                 "both comparisons, or a repair");

@@ -75,12 +75,12 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void GetStatus_ReadOnlyVolume_IsAwayWithReason()
+    public void GetStatus_ReadOnlyVolume_IsDrainingWithReason()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.At("d")).Donation!;
         _volume.RemountReadOnly();
         var status = _ledger.GetStatus(donation.Id)!;
-        Assert.Equal(DonatedFolderState.Away, status.State);
+        Assert.Equal((DonatedFolderState.Draining, 0), (status.State, status.AvailableBytes));
         Assert.Contains("Read-only file system", status.Reason, StringComparison.Ordinal);
     }
 

@@ -70,7 +70,9 @@ internal static class FileAccessCheck
         return closed;
     }
 
-    /// <summary>Whether changing the owner is enough: the nearest visible entry is another user's and usable.</summary>
+    /// <summary>
+    /// Whether <c>chown</c> alone grants access: another user owns the path, and may read and write it.
+    /// </summary>
     private static bool HasOwnerPermissions(string path)
     {
         const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;

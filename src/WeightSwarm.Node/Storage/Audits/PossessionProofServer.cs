@@ -52,7 +52,8 @@ internal sealed partial class PossessionProofServer(
     /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
     private List<MerkleLeafProof>? Prove(PossessionChallenge challenge)
     {
-        if (replica.GetContent(challenge.Model) is not { } content) return null;
+        if (!replica.Models.TryGetValue(challenge.Model, out var local)) return null;
+        var content = local.Content;
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
         try
         {
@@ -63,14 +64,15 @@ internal sealed partial class PossessionProofServer(
                 replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place)))).ToList();
             // The challenger does not report its verdict, so this node has to reach it too.
             if (proofs.Count > 0 && PossessionProof.FindFault(layout, places, proofs) is not null)
-                replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
+                replicas.ReportFailedAudit(local, challenge.Slice);
             return proofs;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
-            if (!DiskErrorClassifier.IsOutOfDescriptors(e))
-                replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
+            if (!DiskErrorClassifier.IsOutOfDescriptors(e)
+                && !(e is IOException io && DiskErrorClassifier.IsLocked(io)))
+                replicas.ReportFailedAudit(local, challenge.Slice);
             return null;
         }
     }

@@ -39,12 +39,17 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
     public static DonatedFolderFault Missing(Donation donation) => new(
         DonatedFolderFaultCause.Away, $"the folder {donation.Path} is missing", SuggestMount(donation));
 
-    public static DonatedFolderFault NoMarker(Donation donation) => new(
-        DonatedFolderFaultCause.Away,
-        $"{DonatedFolderMarkerFile.GetPath(donation.Path)} is missing: the volume of {donation.Path} is not " +
-        "mounted, or a different one is mounted there",
-        Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))
-            ? $"{SuggestTakeOver(donation)}; otherwise {SuggestMount(donation)}" : SuggestMount(donation));
+    public static DonatedFolderFault NoMarker(Donation donation)
+    {
+        var missing = $"{DonatedFolderMarkerFile.GetPath(donation.Path)} is missing";
+        return Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))
+            ? new(DonatedFolderFaultCause.Away, $"{missing}: it was deleted, or one disk of a pool is not mounted",
+                $"if all disks are mounted, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; otherwise " +
+                SuggestMount(donation))
+            : new(DonatedFolderFaultCause.Away,
+                $"{missing}: the volume of {donation.Path} is not mounted, or a different one is mounted there",
+                SuggestMount(donation));
+    }
 
     /// <summary>Creates the fault for a path that holds a different donation, of this node or of another.</summary>
     public static DonatedFolderFault OtherDisk(Donation donation, DonatedFolderMarkerFile marker, bool isOwn) => new(

@@ -55,6 +55,9 @@ internal sealed record DonatedFolderStatus(
     /// <summary>The counter in the folder's marker file; 0 while it is unavailable.</summary>
     public long Generation { get; init; }
 
+    /// <summary>Whether measuring the usage again now would correct an overestimate.</summary>
+    public bool NeedsRecount { get; init; }
+
     /// <summary>Whether new slices may be stored there, space permitting.</summary>
     public bool AcceptsSlices => State == DonatedFolderState.Present && !IsSuspended;
 }

@@ -10,7 +10,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     private long _reserved;
     private long _addedDuringCount;
     private int _activeCounts;
-    private bool _isWritable;
+    private bool _isWritable, _countedPartialWrites;
     private TimeSpan _backoff, _backoffUntil;
 
     internal Guid Donation { get; } = donation;
@@ -30,6 +30,15 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     internal long UsedBytes
     {
         get { lock (_lock) return Math.Max(0, _used); }
+    }
+
+    /// <summary>
+    /// Whether the usage may be too high, because writes that were partly on disk when it was measured have since been
+    /// added in full, and nothing is being written now.
+    /// </summary>
+    internal bool NeedsRecount
+    {
+        get { lock (_lock) return _countedPartialWrites && _reserved == 0; }
     }
 
     internal long ReservedBytes
@@ -112,7 +121,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
                 if (counted is { } bytes)
                 {
                     _used = bytes + _addedDuringCount;
-                    Counted = true;
+                    (Counted, _countedPartialWrites) = (true, _reserved > 0);
                 }
             }
         }

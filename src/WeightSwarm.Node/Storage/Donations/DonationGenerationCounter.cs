@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>How a donated folder's contents relate in time to the database's records of them.</summary>
+/// <summary>Whether a donated folder is older or newer than the database's records of it.</summary>
 internal enum DonatedFolderAge
 {
     InStep,

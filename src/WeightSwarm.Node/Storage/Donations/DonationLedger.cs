@@ -468,6 +468,7 @@ internal sealed class DonationLedger
             Volume = volume.Device,
             IsWritable = isWritable,
             Generation = generation,
+            NeedsRecount = account.NeedsRecount,
         };
     }
 

@@ -125,11 +125,11 @@ internal sealed partial class DonatedSpaceReturnManager(
             if (replica.IsShared || replica.Folders.Length > 1)
                 await eraser.RemoveIfEmptyAsync(replica, folder, stopping);
         var left = await LeaveBehindAsync(status, timings, stopping);
+        if (left.Count > 0) WarnOfLeftFiles(donation.Path, left);
         if (table.ListFolders(donation.Id).Count > 0 || !ledger.Forget(donation.Id)) return;
         warnings.ClearFolder(donation.Path);
         warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation.Id));
         if (left.Count == 0) LogReturned(donation.Path);
-        else WarnOfLeftFiles(donation.Path, left);
     }
 
     /// <summary>

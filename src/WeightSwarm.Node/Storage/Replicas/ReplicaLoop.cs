@@ -83,7 +83,7 @@ internal sealed class ReplicaLoop(
         SliceMover.Completed moved => mover.OnCompletedAsync(moved, stopping),
         UnrecordedSliceScanner.Completed scanned => scanner.OnScannedAsync(scanned, stopping),
         ChangedFileVerifier.Completed verified => inPlace.OnVerifiedAsync(verified, stopping),
-        ReplicaWorkQueue.AuditFailed audit => repair.OnAuditFailedAsync(audit.Model, audit.Slice, stopping),
+        ReplicaWorkQueue.AuditFailed audit => repair.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
         ReplicaWorkQueue.Invocation call => CompleteAsync(call.Done, call.Run(stopping)),
         ReplicaWorkQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),

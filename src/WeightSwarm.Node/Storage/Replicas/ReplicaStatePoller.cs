@@ -97,6 +97,8 @@ internal sealed class ReplicaStatePoller(
             donations.Where(d => returns.IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings,
             stopping);
         await returns.FinishReturnAsync(donations, timings, stopping);
+        foreach (var status in donations.Where(status => status.NeedsRecount))
+            await ledger.RecountAsync(status.Donation.Id, stopping);
         if (clock.Now.MonotonicMs - _plannedAtMs < timings.PlanMs) return;
         _plannedAtMs = clock.Now.MonotonicMs;
         await absent.UpdateAsync(donations, timings, stopping);

@@ -10,8 +10,9 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
-/// Periodically re-reads all held data on schedule, one piece at a time, and reports corruption. A single thread reads
-/// at idle I/O priority, and volumes take turns.
+/// Periodically re-reads all held data on schedule, one piece at a time, and reports corruption. One piece is read
+/// at a time, and volumes take turns. Routine reads have idle priority; urgent ones do not, or a busy machine would
+/// keep a withdrawn slice out of service.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
@@ -29,13 +30,14 @@ internal sealed partial class ScrubLoop(
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         using var thread = new DiskReaderThread("scrub", idle: true);
+        using var urgent = new DiskReaderThread("scrub-urgent", idle: false);
         try
         {
             while (true)
             {
                 var timings = await getTimings(stopping);
                 await (timings is null ? WaitAsync(Timings.Drill.PlanMs, stopping)
-                    : RunIterationAsync(thread, timings, stopping));
+                    : RunIterationAsync(thread, urgent, timings, stopping));
                 progress.Save(force: false);
             }
         }
@@ -48,18 +50,19 @@ internal sealed partial class ScrubLoop(
     private Task WaitAsync(long ms, CancellationToken stopping) =>
         Task.Delay(TimeSpan.FromMilliseconds(ms), clock.Time, stopping);
 
-    private async Task RunIterationAsync(DiskReaderThread thread, Timings timings, CancellationToken stopping)
+    private async Task RunIterationAsync(
+        DiskReaderThread thread, DiskReaderThread urgent, Timings timings, CancellationToken stopping)
     {
         var now = clock.Now.MonotonicMs;
         if (_surveyedMs is not { } surveyed || now - surveyed >= timings.PlanMs)
         {
-            await SurveyAsync(thread, timings);
+            await SurveyAsync(urgent, timings);
             _surveyedMs = surveyed = clock.Now.MonotonicMs;
         }
         var lane = _lanes.Values.Where(l => TryStartReading(l, timings)).MinBy(l => l.NotBeforeMs);
         var wait = Math.Min(lane?.NotBeforeMs ?? long.MaxValue, surveyed + timings.PlanMs) - clock.Now.MonotonicMs;
         if (wait > 0) await WaitAsync(wait, stopping);
-        else if (lane is not null) await ReadNextPieceAsync(thread, lane, timings);
+        else if (lane is not null) await ReadNextPieceAsync(lane.DueMs == 0 ? urgent : thread, lane, timings);
     }
 
     /// <summary>

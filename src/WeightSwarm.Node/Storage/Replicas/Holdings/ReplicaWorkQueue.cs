@@ -65,7 +65,7 @@ internal sealed class ReplicaWorkQueue
 
     internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings) : Work;
 
-    internal sealed record AuditFailed(Hash256 Model, int Slice) : Work;
+    internal sealed record AuditFailed(LocalReplica Replica, int Slice) : Work;
 
     internal sealed record Invocation(Func<CancellationToken, Task> Run, TaskCompletionSource Done) : Work;
 
@@ -156,7 +156,7 @@ internal sealed class ReplicaWorkQueue
         RunAsync(done => new SliceChecked(finding, done));
 
     /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
-    public void ReportFailedAudit(Hash256 model, int slice) => Post(new AuditFailed(model, slice));
+    public void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
 
     /// <summary>Runs a function on the replica loop, between two work items, and returns its result.</summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>

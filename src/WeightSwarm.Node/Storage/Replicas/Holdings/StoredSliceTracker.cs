@@ -49,8 +49,11 @@ internal sealed partial class StoredSliceTracker(
         }
         if (replica.Reserved.Remove(slice, out var reservation))
         {
-            // Data left by an earlier fetch of this slice is already counted.
-            if (replica.PartlyCounted.Remove(slice)) _endedReservations.Add(reservation);
+            // Data left by an earlier fetch of this slice is already counted, and so is data that was on disk during a
+            // measurement. Counting it twice must not make the donation seem too full.
+            if (replica.PartlyCounted.Remove(slice) || ledger.GetStatus(reservation.Donation) is { } status
+                && status.UsedBytes + status.ReservedBytes > status.Donation.QuotaBytes)
+                _endedReservations.Add(reservation);
             else reservation.Complete();
         }
         if (replica.InPlace) PublishHeld(replica);

@@ -13,6 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal sealed partial class ChangedFileVerifier(
     NodeStore store, ReplicaWorkQueue queue, Func<IScrubReader> readers, ILogger<ChangedFileVerifier> log)
 {
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(5);
+
     private readonly HashSet<LocalModelKey> _running = [];
     // For each folder, the versions of its files that were found to differ from the model.
     private readonly Dictionary<LocalModelKey, Dictionary<string, InPlaceFileStamp>> _different = [];
@@ -78,9 +80,17 @@ internal sealed partial class ChangedFileVerifier(
         return stamps.FindAll(stamp => files.TryGetValue(stamp.Path, out var file)
             && Enumerable.Range(file.FirstPiece, file.Pieces).All(IsIntact));
 
-        bool IsIntact(int piece) => !stopping.IsCancellationRequested
-            && new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
-                .VerifyNextPiece().Bad is null;
+        bool IsIntact(int piece)
+        {
+            while (!stopping.IsCancellationRequested)
+            {
+                var bad = new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
+                    .VerifyNextPiece().Bad;
+                if (bad?.Fault != PieceFault.TooManyOpenFiles) return bad is null;
+                stopping.WaitHandle.WaitOne(_retryDelay);
+            }
+            return false;
+        }
     }
 
     [LoggerMessage(2024, LogLevel.Information,

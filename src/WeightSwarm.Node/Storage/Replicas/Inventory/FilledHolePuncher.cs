@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
@@ -36,7 +37,7 @@ internal static class FilledHolePuncher
                 var isZero = read > 0 && !buffer.AsSpan(0, read).ContainsAnyExcept((byte)0);
                 looksFilled |= isZero;
                 if (read == 0 || !looksFilled) break;
-                if (isZero && !PunchBlock(range.Path, at, read, RandomAccess.GetLength(file))) break;
+                if (isZero && !PunchBlock(range, at, read)) break;
                 if (isZero) freed += read;
             }
             at = SparseFiles.FindData(file, at + read);
@@ -44,10 +45,12 @@ internal static class FilledHolePuncher
         return freed;
     }
 
-    private static bool PunchBlock(string path, long offset, int bytes, long fileBytes)
+    private static bool PunchBlock(SliceFileRange range, long offset, int bytes)
     {
-        FileWriteProtection.TryClear(path);
-        // A file's last disk block is freed only if the hole covers all of it. Nothing lies beyond the end.
-        return Posix.PunchHole(path, offset, offset + bytes == fileBytes ? bytes + BlockBytes : bytes);
+        FileWriteProtection.TryClear(range.Path);
+        // A file's last disk block is freed only if the hole covers all of it. Ranges end at a multiple of the leaf
+        // size unless the file does, so this never reaches another slice.
+        var padding = offset + bytes == range.End ? -range.End & (PieceLength.LeafBytes - 1) : 0;
+        return Posix.PunchHole(range.Path, offset, bytes + padding);
     }
 }

@@ -77,8 +77,8 @@ internal sealed partial class UnrecordedSliceScanner(
         (state.Scanned, state.Incomplete) = ((fingerprint, completed.Scan.Stored), findings.Incomplete);
         folder.Duplicates = findings.Duplicates;
         if (findings.FreedBytes > 0) LogPunched(replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
-        await AdoptAsync(completed.Scan, findings.Intact, fingerprint, stopping);
-        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || !findings.Intact.IsEmpty))
+        var isAdopted = await AdoptAsync(completed.Scan, findings.Intact, fingerprint, stopping);
+        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || isAdopted))
             await ledger.RecountAsync(donation, stopping);
     }
 
@@ -122,12 +122,12 @@ internal sealed partial class UnrecordedSliceScanner(
         }
     }
 
-    private async Task AdoptAsync(FolderScan scan, SliceSet intact, long fingerprint, CancellationToken stopping)
+    private async Task<bool> AdoptAsync(FolderScan scan, SliceSet intact, long fingerprint, CancellationToken stopping)
     {
         var (replica, folder) = (scan.Replica, scan.Folder);
         var found = intact.Slices.Where(s => replica[s] is SliceState.Missing or SliceState.Fetching).ToList();
         if (found.Count < intact.Count) folder.Scan.Scanned = null;
-        if (found.Count == 0) return;
+        if (found.Count == 0) return false;
         await torrents.CloseAsync(replica, stopping);
         // The engine may have written unverified blocks over a slice that it was fetching here.
         if (found.Exists(slice => !replica.IsUnwritten(folder, slice))
@@ -140,9 +140,10 @@ internal sealed partial class UnrecordedSliceScanner(
             if (replica.Reserved.ContainsKey(slice)) replica.PartlyCounted.Add(slice);
         }
         await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
-        if (!table.IsCurrent(replica) || found.Count == 0) return;
+        if (!table.IsCurrent(replica) || found.Count == 0) return false;
         LogFound(replica.Entry.Model, found.Count, folder.SaveFolder);
         foreach (var slice in found) flusher.StartFlush(replica, slice, stopping);
+        return true;
     }
 
     [LoggerMessage(2096, LogLevel.Information,

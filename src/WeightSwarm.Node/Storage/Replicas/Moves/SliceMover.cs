@@ -77,7 +77,8 @@ internal sealed partial class SliceMover(
         space?.Dispose();
         if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
         
-        if (!target.Matches(ledger.GetStatus(target.Donation.Value))) return;
+        if (ledger.GetStatus(target.Donation.Value) is not { } status || !target.Matches(status)
+            || generations.Compare(status) != DonatedFolderAge.InStep) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
         // A scan accounts for whatever else was written to the target.
         target.Scan.IsRequested |= verified.Count < completed.Batch.Slices.Count;
@@ -129,6 +130,8 @@ internal sealed partial class SliceMover(
             var bytes = slices.Sum(slice => needed[slice]);
             var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
             if (slices.Count == 0 || bytes > 0 && space is null) return Postpone(move);
+            // A rollback of the target to an earlier snapshot is then noticed before the source is deleted.
+            generations.MarkChanged(move.Target);
             replica.SetMoving(SliceSet.Create(slices), target);
             move.Source.Joined.UnionWith(slices.Where(move.Source.Partial.Contains));
             return new Batch(replica, move.Source, target, replica.Moving, space);

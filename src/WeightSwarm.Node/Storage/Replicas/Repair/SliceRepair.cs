@@ -54,16 +54,18 @@ internal sealed partial class SliceRepair(
     /// Handles a slice that this node could not prove to a peer. The database was wrong about it, and may be wrong
     /// about the rest of the disk, so that is read again too.
     /// </summary>
-    public async Task OnAuditFailedAsync(Hash256 model, int slice, CancellationToken stopping)
+    public async Task OnAuditFailedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
-        if (!table.Models.TryGetValue(model, out var replica) || slice >= replica.Entry.Slices
-            || replica[slice] != SliceState.Held || await volumes.HasDiskChangedAsync(replica, stopping)
+        // A read also fails while the model is being reloaded.
+        if (!table.IsCurrent(replica) || replica[slice] != SliceState.Held
+            || await volumes.HasDiskChangedAsync(replica, stopping)
             || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
             || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
         holdings.MarkSuspect(replica, slice, "it failed an audit");
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
         store.Scrubs.RequestReread(
-            replica.GetFolder(slice).Donation, model, ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
+            replica.GetFolder(slice).Donation, replica.Entry.ModelId,
+            ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
     }
 
     private LocalReplica? FindReplica(SliceVerificationResult finding) =>

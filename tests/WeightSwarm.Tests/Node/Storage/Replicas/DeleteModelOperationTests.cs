@@ -23,7 +23,10 @@ public sealed class DeleteModelOperationTests : IAsyncDisposable
     [Fact]
     public async Task Delete_RemovesTrashAndPartialSlices_ButNotOtherHardLinks()
     {
-        await _rig.HoldAsync(0);
+        await _rig.RecordAsync(0);
+        // The second slice stays incomplete.
+        File.Delete(_rig.GetFilePath("d/c"));
+        await _rig.ResumeAsync();
         _rig.Release(0);
         Directory.Delete(_rig.GetFilePath("d"), recursive: true);
         Assert.True(HardLink.TryCreate(_rig.GetFilePath("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));

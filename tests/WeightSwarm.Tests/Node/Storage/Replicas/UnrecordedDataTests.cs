@@ -71,7 +71,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     public async Task FailedAudit_WithdrawsTheSlice_AndRereadsTheDonation()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Queue.ReportFailedAudit(_rig.Key.Model, 1);
+        _rig.Queue.ReportFailedAudit(_rig.Loaded, 1);
         await _rig.Queue.ReconcileAsync();
         Assert.Equal((SliceState.Held, SliceState.Suspect), (_rig.Loaded[0], _rig.Loaded[1]));
         Assert.NotEqual(0, _rig.Store.Scrubs.GetRereadMs(_rig.Donation.Id, _rig.Key.Model));
