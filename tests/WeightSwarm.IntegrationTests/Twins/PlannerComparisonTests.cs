@@ -59,7 +59,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     /// <summary>
     /// Each replica is audited once per period by one of three nodes. A lost or last-minute audit is repeated in the
     /// next period, and a detected loss is claimed as after a node failure. If two nodes claimed simultaneously, the
-    /// liar may not hold every slice.
+    /// liar may not hold every slice. A real node starts its repairs at the first failed audit, up to a period before
+    /// the last one would have come.
     /// </summary>
     [WanFact]
     public Task Liar_LosesAllItsData() => CompareAsync(PlannerScenarios.Liar, nodes: 6, slices: 4, new()
@@ -69,7 +70,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
         ["verdicts against the liar"] = FigureTolerance.Any,
         ["ms until a lie is found out"] = new(Timings.AuditMs, Timings.AuditMs),
         ["ms until each lie is found out"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
-        ["ms until all copies are there again"] = new(GetFetchMs(4), 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
+        ["ms until all copies are there again"] =
+            new(GetFetchMs(4) + Timings.AuditMs, 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>Time for one node to send the given number of slices sequentially.</summary>

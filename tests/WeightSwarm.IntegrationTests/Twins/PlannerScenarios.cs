@@ -102,8 +102,9 @@ internal static class PlannerScenarios
     }
 
     /// <summary>
-    /// The fullest node silently loses all its data. Audits detect each lost replica, it is recreated elsewhere, and no
-    /// other node is suspected.
+    /// The fullest node silently loses all its data. Each lost replica is detected and recreated, and no other node is
+    /// suspected. A simulated node keeps lying until it is audited for each; a real one rereads its disk after the
+    /// first failed audit, and withdraws the rest itself.
     /// </summary>
     public static async Task Liar(IPlannerTestbed testbed, SortedDictionary<string, long> figures)
     {
@@ -117,13 +118,12 @@ internal static class PlannerScenarios
         var others = Enumerable.Range(0, testbed.Nodes).Where(n => n != liar).ToList();
         await testbed.LoseDataSilentlyAsync(liar);
         var from = testbed.NowMs;
-        Assert.True((await sampler.SampleAsync()).FalseReports.SetEquals(lies),
-            $"the liar does not report the expected false replicas: {sampler.Last}");
-        await sampler.UntilAsync("a false replica to be detected", async () =>
-            (await GetDistrustedAsync(testbed, others)).Any(d => d.Distrusted.Count > 0));
+        Assert.True((await sampler.SampleAsync()).GetSlices(liar).Count < lies.Count,
+            $"the liar has lost nothing: {sampler.Last}");
+        await sampler.UntilAsync("a false replica to be detected", async () => (await FindDetectedAsync()).Count > 0);
         figures["ms until a lie is found out"] = testbed.NowMs - from;
-        await sampler.UntilAsync("every false replica to be detected", async () =>
-            lies.IsSubsetOf((await GetDistrustedAsync(testbed, others)).SelectMany(d => d.Distrusted)));
+        await sampler.UntilAsync(
+            "every false replica to be detected", async () => lies.IsSubsetOf(await FindDetectedAsync()));
         figures["ms until each lie is found out"] = testbed.NowMs - from;
         await sampler.UntilAsync("the lost replicas to be recreated", copies => copies.MinCopies >= Copies);
         figures["ms until all copies are there again"] = testbed.NowMs - from;
@@ -132,6 +132,13 @@ internal static class PlannerScenarios
         figures["honest copies that are distrusted"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder != liar));
         figures["verdicts against the liar"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder == liar));
         figures["copies to spare"] = CountSurplus(sampler.Last, Copies);
+
+        // Those that another node distrusts, and those that are no longer reported falsely.
+        async Task<HashSet<(int Holder, int Slice)>> FindDetectedAsync() =>
+        [
+            .. lies.Where(lie => !sampler.Last.FalseReports.Contains(lie)),
+            .. (await GetDistrustedAsync(testbed, others)).SelectMany(d => d.Distrusted),
+        ];
     }
 
     private static string? FindFalseReport(ReplicaSnapshot copies) =>
