@@ -43,14 +43,17 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         await AssertWithinQuotaAsync(swarm[1]);
 
         // After replugging, the disk's contents are enough to serve those slices again.
+        await swarm[0].SignalAsync("STOP");
         var held = await Swarm.CountSlicesAsync(swarm[1]);
         await swarm[1].KillAsync();
         await _disk.UnplugAsync();
         await _disk.PlugInAsync();
         await swarm[1].RestartAsync();
         await swarm.UntilAsync(
-            async () => await Swarm.CountSlicesAsync(swarm[1]) == held, "the disk to be served again", Model);
+            // Slices that were still being flushed are found on the disk too.
+            async () => await Swarm.CountSlicesAsync(swarm[1]) >= held, "the disk to be served again", Model);
         Assert.Equal(0, await swarm[1].GetReceivedBytesAsync());
+        await swarm[0].SignalAsync("CONT");
         var verified = await swarm[1].AskAsync("verify", Model);
         Assert.DoesNotContain("slice-", verified.GetRawText(), StringComparison.Ordinal);
 

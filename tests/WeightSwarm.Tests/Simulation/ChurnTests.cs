@@ -124,12 +124,12 @@ public sealed class ChurnTests
         EpochSalt = ChurnCatalogue.Salt,
         Nodes = world.Nodes.Where(n => !n.IsForgotten)
             .ToImmutableSortedDictionary(n => n.Id, n => new NetworkMemberSnapshot
-        {
-            Id = n.Id,
-            DonatedBytes = n.DonatedBytes,
-            FreeBytes = n.PublishedFreeBytes,
-            AbsentSinceMs = n.IsPresent ? null : n.OffSinceMs,
-        }),
+            {
+                Id = n.Id,
+                DonatedBytes = n.DonatedBytes,
+                FreeBytes = n.PublishedFreeBytes,
+                AbsentSinceMs = n.IsPresent ? null : n.OffSinceMs,
+            }),
         Models = [.. world.Catalogue.Entries.OrderBy(e => e.ModelId).Select(e => BuildModelView(world, e))],
     };
 

@@ -150,10 +150,10 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     /// <summary>Returns a peer's fetch announcement with only the progress that this node has accepted.</summary>
     private static SliceFetchAnnouncement WithAcceptedProgress(
         SliceFetchAnnouncement claim, AnnouncedFetchAttempt attempt) => claim with
-    {
-        ProgressAtMs = attempt.AcceptedAtMs,
-        StartedMs = attempt.StartedMs,
-        IsSuspect = attempt.Proof is not null,
-        IsDisproved = attempt.Proof is { Failed: true },
-    };
+        {
+            ProgressAtMs = attempt.AcceptedAtMs,
+            StartedMs = attempt.StartedMs,
+            IsSuspect = attempt.Proof is not null,
+            IsDisproved = attempt.Proof is { Failed: true },
+        };
 }

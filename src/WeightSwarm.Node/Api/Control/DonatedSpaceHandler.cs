@@ -31,7 +31,7 @@ internal sealed class DonatedSpaceHandler(
             throw ControlException.Usage(
                 "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
                 "cannot be used with --deadline");
-        
+
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
             : await ChangeAsync(bytes, request.Path, ComputeDeadline(request.DeadlineS)).WaitAsync(cancellation);

@@ -40,7 +40,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
 
     private void Fill(LocalReplica replica, int piece)
     {
-        
+
         for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;

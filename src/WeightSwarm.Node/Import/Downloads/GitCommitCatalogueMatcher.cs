@@ -56,8 +56,11 @@ internal sealed class GitCommitCatalogueMatcher(
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCoverage.Selection, cancellation);
-        if (plan is not { IsPreserved: true,
-            Known: { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known })
+        if (plan is not
+            {
+                IsPreserved: true,
+                Known: { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known
+            })
             return plan;
         var extent = plan.IsCompleteCommit ? CommitCoverage.Commit : CommitCoverage.Selection;
         return plan with { Known = await RecordAsync(known, extent, cancellation) };

@@ -12,10 +12,10 @@ internal sealed class DonatedFolderValidator(
 
     private const long Megabyte = 1_000_000;
 
-    
+
 
     private readonly string _state = DonatedFolderPaths.Resolve(stateFolder);
-    
+
 
     /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>
     internal DonateResult? CheckOverlap(string path, ImmutableArray<Donation> others)

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class DonationLedger
 {
-    
+
 
     private readonly Lock _lock = new();
     private readonly DonatedFolderStore _store;

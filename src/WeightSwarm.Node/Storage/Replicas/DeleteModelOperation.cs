@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed partial class DeleteModelOperation(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     IdenticalFileFinder identical, LocalModelSeeder locals, DonationGenerationCounter generations,
-    LocalReplicaLoader loader, Clock clock,  ILogger<DeleteModelOperation> log)
+    LocalReplicaLoader loader, Clock clock, ILogger<DeleteModelOperation> log)
 {
     private const long RetryMs = 60_000;
 

@@ -88,8 +88,11 @@ public sealed class PermanentCatalogueTests
     /// <summary>Returns the number of records that the node pushes to a peer that has none.</summary>
     private int ReconcileFromEmpty(SessionId session)
     {
-        var opening = new V1.Frame { Reconcile = new RecordSetReconciler(new RecordReconciliationIndex())
-            .Start(1, new byte[16]) };
+        var opening = new V1.Frame
+        {
+            Reconcile = new RecordSetReconciler(new RecordReconciliationIndex())
+            .Start(1, new byte[16])
+        };
         return CoreBench.GetFramesTo(_bench.Frame(session, opening), session)
             .Sum(frame => frame.Push?.Envelopes.Count ?? 0);
     }

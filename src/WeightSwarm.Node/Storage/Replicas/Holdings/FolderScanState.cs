@@ -25,8 +25,8 @@ internal sealed class FolderScanState
     /// <summary>Whether a requested scan has yet to finish.</summary>
     public bool IsPending => IsRequested || IsRunning && IsRunningOnRequest;
 
-    /// <summary>When to compare the fingerprint next, in monotonic milliseconds.</summary>
-    public long DueMs { get; set; } = long.MinValue;
+    /// <summary>When the fingerprint was last compared, in monotonic milliseconds.</summary>
+    public long StartedMs { get; set; }
 
     /// <summary>The number of times that the daemon deleted or moved data here, which invalidates a scan.</summary>
     public int Changes { get; set; }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// </summary>
 internal sealed class LocalModelSeeder(
     NodeStore store, DonationLedger ledger, StateFolder state, StoredSliceTracker holdings,
-    ModelTorrentManager torrents,  IEnumerable<IModelFolderObserver> observers)
+    ModelTorrentManager torrents, IEnumerable<IModelFolderObserver> observers)
 {
     public IReadOnlyList<LocalModelFolder> ListInDonation(Guid donation) =>
         [.. store.Models.List().Where(m => m.Donation == donation)];

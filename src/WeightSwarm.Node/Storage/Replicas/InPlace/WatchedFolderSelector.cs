@@ -12,7 +12,7 @@ internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive)
 /// <summary>Selects the folders to watch for changes to the user's own files that this node seeds.</summary>
 internal static class WatchedFolderSelector
 {
-    
+
 
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>

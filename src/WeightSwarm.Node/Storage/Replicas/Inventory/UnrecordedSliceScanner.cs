@@ -42,8 +42,8 @@ internal sealed partial class UnrecordedSliceScanner(
             }
             // The owner's own files are watched separately.
             if (replica.InPlace && !state.IsFlagged) state.IsRequested = false;
-            else if (state.IsRequested || clock.Now.MonotonicMs >= state.DueMs)
-                Start(replica, folder, planMs, stopping);
+            else if (state.IsRequested || clock.Now.MonotonicMs - state.StartedMs >= planMs)
+                Start(replica, folder, stopping);
         }
     }
 
@@ -82,10 +82,10 @@ internal sealed partial class UnrecordedSliceScanner(
             await ledger.RecountAsync(donation, stopping);
     }
 
-    private void Start(LocalReplica replica, ReplicaFolder folder, long planMs, CancellationToken stopping)
+    private void Start(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
     {
         var (state, isRequested) = (folder.Scan, folder.Scan.IsRequested);
-        (state.IsRequested, state.DueMs) = (false, clock.Now.MonotonicMs + planMs);
+        (state.IsRequested, state.StartedMs) = (false, clock.Now.MonotonicMs);
         if (replica.GetSlicesIn(folder, replica.Stored).Count == replica.Entry.Slices)
         {
             (state.Scanned, folder.Duplicates) = ((0, SliceSet.Empty), SliceSet.Empty);

@@ -76,7 +76,7 @@ internal sealed partial class SliceMover(
         await ledger.RecountAsync(target.Donation!.Value, stopping);
         space?.Dispose();
         if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
-        
+
         if (ledger.GetStatus(target.Donation.Value) is not { } status || !target.Matches(status)
             || generations.Compare(status) != DonatedFolderAge.InStep) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
@@ -112,7 +112,7 @@ internal sealed partial class SliceMover(
         var (replica, entry, total) = (move.Replica, move.Replica.Entry, 0L);
         var slices = move.Slices.TakeWhile((slice, i) => (total += entry.GetSliceBytes(slice)) <= BatchBytes || i == 0)
             .ToList();
-        
+
         try
         {
             var known = replica.Folders.FirstOrDefault(folder => folder.Donation == move.Target);

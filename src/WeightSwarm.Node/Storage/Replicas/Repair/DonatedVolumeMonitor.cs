@@ -87,7 +87,7 @@ internal sealed partial class DonatedVolumeMonitor(
         var reason = age == DonatedFolderAge.NewerThanDatabase
             ? $"the database is older than {donation.Path}, perhaps restored from a backup"
             : $"{donation.Path} is older than the database, perhaps rolled back to a snapshot";
-        
+
         foreach (var local in recorded.Where(local => !table.Models.ContainsKey(local.Key.Model)))
             holdings.PublishLost(local.Key.Model, local.Verified.Slices);
         await loader.ReloadAsync(

@@ -69,7 +69,7 @@ internal sealed partial class SliceRepair(
     }
 
     private LocalReplica? FindReplica(SliceVerificationResult finding) =>
-        table.Models.TryGetValue(finding.Key.Model, out var replica) 
+        table.Models.TryGetValue(finding.Key.Model, out var replica)
             && (finding.PiecesPerSlice ?? replica.Entry.PiecesPerSlice) == replica.Entry.PiecesPerSlice
             && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
             && replica.GetFolder(finding.Slice).Key == finding.Key

@@ -137,7 +137,8 @@ internal sealed class SwarmFixture
     {
         _holders.Add(
             (0, new ModelSlicesOnNode(
-                Id(node), SliceSet.Empty, SliceSet.Empty, false) { Trash = SliceSet.Create(slices) }));
+                Id(node), SliceSet.Empty, SliceSet.Empty, false)
+            { Trash = SliceSet.Create(slices) }));
         return this;
     }
 
