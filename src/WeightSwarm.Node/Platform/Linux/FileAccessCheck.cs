@@ -42,10 +42,10 @@ internal static class FileAccessCheck
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
         var chown = $"sudo chown -R {user} {ShellQuoting.Quote(folder)}";
-        // Write permission is added to folders only, because exported files are read-only on purpose.
+        // Files with other hard links may be exports, which are read-only on purpose.
         return HasOwnerPermissions(path) ? $"make the daemon's user its owner: `{chown}`"
             : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellQuoting.Quote(folder)} && " +
-                $"sudo find {ShellQuoting.Quote(folder)} '(' -type d -o -links 1 ')' -exec chmod u+w {{}} +`";
+                $"sudo find {ShellQuoting.Quote(folder)} '(' -type d -o -type f -links 1 ')' -exec chmod u+w {{}} +`";
     }
 
     /// <summary>

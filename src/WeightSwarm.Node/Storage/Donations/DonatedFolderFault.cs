@@ -63,7 +63,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 
     public static DonatedFolderFault NotResponding(string path) => new(
         DonatedFolderFaultCause.Away, $"the volume of {path} is not responding",
-        "check its disk or file server; the donation is served again once it responds. If it is gone for good, " +
+        "check its disk or file server; the donation is served again once it responds. If it is permanently gone, " +
         SuggestForget(path));
 
     public static DonatedFolderFault Failing(Donation donation) => new(
@@ -127,7 +127,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
 
     private static string SuggestMount(Donation donation) =>
-        "mount its volume, for example with `sudo mount -a`; if it is gone for good, " +
+        "mount its volume, for example with `sudo mount -a`; if it is permanently gone, " +
         $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
 
     private static string SuggestForget(string path) =>

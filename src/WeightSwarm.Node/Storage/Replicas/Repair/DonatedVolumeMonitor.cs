@@ -25,7 +25,7 @@ internal sealed partial class DonatedVolumeMonitor(
         var donations = ledger.GetStatus().ToDictionary(status => status.Donation.Id);
         foreach (var status in donations.Values)
         {
-            LogAvailability(status);
+            TrackAvailability(status);
             if (status.State != DonatedFolderState.Away && generations.Compare(status) is var age
                 && age != DonatedFolderAge.InStep) await ReverifyAsync(status, age, stopping);
         }
@@ -59,17 +59,16 @@ internal sealed partial class DonatedVolumeMonitor(
             : status.IsWritable || status.State != DonatedFolderState.Away && Directory.Exists(key.Folder);
     }
 
-    private void LogAvailability(DonatedFolderStatus status)
+    private void TrackAvailability(DonatedFolderStatus status)
     {
         var donation = status.Donation;
         if (status.State == DonatedFolderState.Away)
         {
             if (_away.Add(donation.Id)) LogAway(donation.Path, status.Reason);
-            return;
         }
-        if (!_away.Remove(donation.Id)) return;
-        LogBack(donation.Path);
-        // Nothing could be handed over while the disk was absent.
+        else if (_away.Remove(donation.Id)) LogBack(donation.Path);
+        else return;
+        // Nothing can be handed over while the disk is absent.
         if (donation.DeadlineMs <= store.Deadlines.Read())
         {
             ledger.CancelDeadline(donation.Id);

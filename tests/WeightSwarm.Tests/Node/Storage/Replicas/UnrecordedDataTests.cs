@@ -98,6 +98,16 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task DeadlineThatPassesWhileTheDiskIsAway_IsCancelled()
+    {
+        await _rig.HoldAsync(0, 1);
+        _rig.Get<DonationLedger>().Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer() + 10_000);
+        Directory.Move(_rig.Donation.Path, _rig.At("drawer"));
+        await _rig.TickAsync(afterMs: 20_000);
+        Assert.Null(Assert.Single(_rig.Store.Donations.List()).DeadlineMs);
+    }
+
+    [Fact]
     public async Task ExpiredTrash_IsKept_WhileNoPeerHasTheSlice()
     {
         await _rig.HoldAsync(0, 1);
