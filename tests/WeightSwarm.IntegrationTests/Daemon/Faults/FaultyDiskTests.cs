@@ -123,7 +123,11 @@ public sealed class FaultyDiskTests
         faulty.Faults.Flush = null;
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         Assert.False(await HasWarningAsync(faulty, "cannot be written to disk"), faulty.Log);
-        AssertInOrder(faulty.Log, "cannot be flushed to disk", "from an earlier run");
+        // The folder scan and the next fetch both read the data back, and either may come first.
+        const string Refetched = "from an earlier run", Scanned = "that are not in the database";
+        AssertInOrder(
+            faulty.Log, "cannot be flushed to disk",
+            faulty.Log.Contains(Refetched, StringComparison.Ordinal) ? Refetched : Scanned);
     }
 
     [Fact]
