@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
