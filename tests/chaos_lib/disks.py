@@ -48,6 +48,8 @@ class Disk:
         self.holds_state = mount == node.state
         self.attached = False
         self.read_only = False
+        # The disk was read-only at some time after its owner took it back, so its files could not be deleted.
+        self.retired_read_only = False
         self.locked = False
         self.snapshot: Path | None = None
         # The disk is new, has moved or was forgotten, and the owner has yet to try 'donate' on it.
@@ -74,6 +76,7 @@ class Disk:
     def set_quota(self, quota: int) -> None:
         self.quota, self.pending = quota, True
         self.last_size = quota or self.last_size
+        self.retired_read_only = self.read_only and not quota
         if self.ceiling is not None:
             self.ceiling = max(self.ceiling, quota)
 
@@ -105,6 +108,7 @@ class Disk:
 
     def set_read_only(self, read_only: bool) -> None:
         self.read_only = read_only
+        self.retired_read_only |= read_only and not self.quota
         if not self.attached:
             return
         remount = ("mount", "-o", f"remount,bind,{'ro' if read_only else 'rw'}", str(self.mount))

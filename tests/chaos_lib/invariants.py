@@ -4,6 +4,7 @@ import shutil
 from collections.abc import Iterator
 
 from .cluster import Cluster
+from .disks import Disk
 from .ledger import Ledger, describe
 from .models import Model
 from .node import Node
@@ -35,9 +36,17 @@ def check_stored_copies(cluster: Cluster, ledger: Ledger) -> Iterator[str]:
 def check_quotas(cluster: Cluster, ledger: Ledger) -> Iterator[str]:
     for disk in cluster.disks:
         held = [model for (model, _), copies in ledger.census.items() if any(c.place == disk.name for c in copies)]
+        if disk.retired_read_only and has_ended(disk):
+            continue
         # A folder that was taken back may keep its marker, but no model data.
         if (used := disk.measure_usage()) > disk.quota and (disk.quota or held):
             yield f"quota: {disk.name} uses {used} bytes of {disk.quota}"
+
+
+def has_ended(disk: Disk) -> bool:
+    """Whether the node no longer lists the donation. One that ends while read-only leaves its files on the disk."""
+    answer = disk.node.query("donations")
+    return answer is not None and all(donation["path"] != str(disk.folder) for donation in answer["donations"])
 
 
 def check_view(cluster: Cluster, ledger: Ledger, observer: Node) -> Iterator[str]:
