@@ -27,9 +27,16 @@ internal sealed partial class DiskHealthMonitor(
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
         var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
             .Where(fault => fault.Folder == folder).ToList();
-        var count = finding.IsComplete ? CountBadPieces(model, finding, today) : 0;
-        store.AddFault(new DiskFault(folder, clock.Now.UnixMs, count, finding.Bad[0].Detail));
-        var bad = today.Sum(fault => fault.BadPieces) + count;
+        var bad = today.Sum(fault => fault.BadPieces);
+        var counted = finding.Bad.GroupBy(piece => piece.Path)
+            .Select(file => (file.First().Detail, Count: finding.IsComplete ? CountBadPieces(model, file, today) : 0))
+            .Where(file => file.Count > 0).DefaultIfEmpty((finding.Bad[0].Detail, Count: 0));
+        // One fault per file, so that each is recognised in its other slices.
+        foreach (var (detail, count) in counted)
+        {
+            store.AddFault(new DiskFault(folder, clock.Now.UnixMs, count, detail));
+            bad += count;
+        }
         var unreadable = finding.Bad.FirstOrDefault(piece => piece.Fault == PieceFault.Unreadable);
         if (model.Donation is not { } donation || unreadable is null && bad < MaxBadPieces) return false;
         var reason = unreadable is not null
@@ -52,20 +59,17 @@ internal sealed partial class DiskHealthMonitor(
         foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
     }
 
-    private static int CountBadPieces(StoredModelSnapshot model, SliceVerificationResult finding, List<DiskFault> today)
+    /// <summary>Counts how many of one file's bad pieces in a slice are blamed on the disk.</summary>
+    private static int CountBadPieces(StoredModelSnapshot model, IEnumerable<BadPiece> inFile, List<DiskFault> today)
     {
-        var count = 0;
-        foreach (var pieces in finding.Bad.Where(bad => bad.Fault == PieceFault.HashMismatch).GroupBy(bad => bad.Path))
-        {
-            var first = pieces.First();
-            var all = CountPiecesInSlice(model, model.Files.GetFile(first.Piece), first.Piece);
-            var isReplaced = all > 1 && pieces.Count() == all;
-            var path = Path.Combine(model.Root, first.Path) + " ";
-            // A large file spans many slices, but its replacement counts once.
-            var isKnown = today.Any(f => f.BadPieces > 0 && f.Description.StartsWith(path, StringComparison.Ordinal));
-            count += !isReplaced ? pieces.Count() : isKnown ? 0 : 1;
-        }
-        return count;
+        var pieces = inFile.Where(bad => bad.Fault == PieceFault.HashMismatch).ToList();
+        if (pieces is not [var first, ..]) return 0;
+        var file = model.Files.GetFile(first.Piece);
+        var isReplaced = file.Pieces > 1 && pieces.Count == CountPiecesInSlice(model, file, first.Piece);
+        if (!isReplaced) return pieces.Count;
+        // A large file spans many slices, which are read in any order, but its replacement counts once.
+        var path = Path.Combine(model.Root, first.Path) + " ";
+        return today.Any(f => f.BadPieces > 0 && f.Description.StartsWith(path, StringComparison.Ordinal)) ? 0 : 1;
     }
 
     private static int CountPiecesInSlice(StoredModelSnapshot model, ModelDiskFile file, int piece)

@@ -105,6 +105,26 @@ public sealed class DiskHealthMonitorTests : IDisposable
         Assert.Equal("present present present", FormatStates(_ledger));
     }
 
+    /// <summary>Pieces 0 to 3 of the file are in the first slice, and piece 4 is in the second.</summary>
+    [Theory]
+    [InlineData(new[] { 0, 1, 2, 3 }, new[] { 4 })]
+    [InlineData(new[] { 4 }, new[] { 0, 1, 2, 3 })]
+    public void ReplacedFile_CountsOnce_WhicheverSliceIsReadFirst(int[] first, int[] second)
+    {
+        RecordBadPieces(PieceFault.HashMismatch, first);
+        RecordBadPieces(PieceFault.HashMismatch, second);
+        Assert.Equal(1, _store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
+    }
+
+    [Fact]
+    public void TwoReplacedFiles_InOneSlice_AreBothRecognisedLater()
+    {
+        RecordBadPieces(PieceFault.HashMismatch, 4, 5, 6);
+        Assert.False(RecordBadPieces(PieceFault.HashMismatch, 5, 6));
+        Assert.False(RecordBadPieces(PieceFault.HashMismatch, 0, 1, 2, 3));
+        Assert.Equal(2, _store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
+    }
+
     [Fact]
     public void ThreeBadPieces_InPartlyIntactFile_CountSeparately()
     {
