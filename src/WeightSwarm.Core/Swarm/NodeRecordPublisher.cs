@@ -107,6 +107,8 @@ internal sealed class NodeRecordPublisher(
             Version = self.Version,
             StartedMs = (ulong)Math.Min(self.StartedMs, _latestStartMs),
             KeepsPrivate = _isPrivate,
+            UsesRelays = self.UsesRelays,
+            OffersRelay = self.OffersRelay,
         };
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(self.Declines.Select(DeclineRuleCodec.Encode));

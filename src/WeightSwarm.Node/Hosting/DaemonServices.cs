@@ -18,11 +18,9 @@ using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -64,29 +62,6 @@ internal static class DaemonServices
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Drills)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Scrubs)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Content);
-
-    public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
-        .AddPauseSources(options)
-        .AddSingleton(s =>
-            SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
-        .AddSingleton(
-            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmCoreWorkQueue>(), ModelCatalogueStatus.Find))
-        .AddSingleton<ReachabilityTracker>()
-        .AddSingleton<AdvertisedEndpoints>()
-        .AddSingleton<PeerMetadataServer>()
-        .AddSingleton<PeerMetadataFetcher>()
-        .AddSingleton<GossipAdmissionControl>()
-        .AddSingleton<GossipDialer>()
-        .AddSingleton<AwaitedModelTracker>()
-        .AddSingleton<NatConnectBackRequester>()
-        .AddSingleton<ModelMetadataProvider>()
-        .AddSingleton<ManifestFileSearcher>()
-        .AddSingleton<DownloadOriginTracker>()
-        .AddSingleton<WorkPauseGate>()
-        .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
-        .AddSingleton<TorrentEngineHost>()
-        .AddSingleton<BandwidthLimiter>()
-        .AddSingleton<TrafficMeter>();
 
     public static IServiceCollection AddStorage(this IServiceCollection services) => services
         .AddSingleton(CreateLedger)
@@ -253,7 +228,7 @@ internal static class DaemonServices
         .AddSingleton(SystemdNotifier.FromEnvironment())
         .AddSingleton<GossipFrameRouter>();
 
-    private static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
+    public static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
     {
         services.AddSingleton<ManualPauseSource>()
             .AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPauseSource>());

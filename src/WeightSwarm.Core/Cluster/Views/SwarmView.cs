@@ -68,6 +68,12 @@ public sealed record NetworkMemberSnapshot
     public uint Asn { get; init; }
     /// <summary>The node's self-declared country (ISO 3166-1 alpha-2); empty if unspecified.</summary>
     public string Country { get; init; } = "";
+    /// <summary>Whether the node publishes a gossip address that any other node can dial.</summary>
+    public bool IsDialable { get; init; } = true;
+    /// <summary>Whether the node can connect, and be connected to, through a relay. Older daemons cannot.</summary>
+    public bool UsesRelays { get; init; }
+    /// <summary>Whether the node is dialable and currently relays for members that cannot reach each other.</summary>
+    public bool IsRelay { get; init; }
     /// <summary>The subnets of its addresses ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
     public ImmutableArray<string> Subnets { get; init; } = [];
     /// <summary>Whether the node is handing its replicas over in order to leave.</summary>

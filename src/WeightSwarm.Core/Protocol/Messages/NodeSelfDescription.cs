@@ -33,4 +33,10 @@ public sealed record NodeSelfDescription(
 
     /// <summary>The node's country as an upper-case ISO 3166-1 alpha-2 code; empty if unspecified.</summary>
     public string Country { get; init; } = "";
+
+    /// <summary>Whether the node opens and accepts tunnels, directly or through a relay.</summary>
+    public bool UsesRelays { get; init; }
+
+    /// <summary>Whether the node currently relays for members that cannot reach each other.</summary>
+    public bool OffersRelay { get; init; }
 }

@@ -11,21 +11,19 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// </summary>
 internal sealed class BandwidthLimiter : IDisposable
 {
-    private const string Received = "net.recv_bytes", Sent = "net.sent_bytes";
-
     private readonly SemaphoreSlim _applyLock = new(1, 1);
     private readonly SemaphoreSlim _wakeSignal = new(0, 1);
     private readonly Lock _lock = new();
     private readonly NodeStore _store;
     private readonly LiveSettings _settings;
     private readonly Clock _clock;
-    private readonly List<LimitedEngine> _members;
+    private readonly List<LimitedConsumer> _members;
     private RateLimitSchedule? _commanded;
 
     public BandwidthLimiter(TorrentEngineHost host, NodeStore store, LiveSettings settings, Clock clock)
     {
         (_store, _settings, _clock) = (store, settings, clock);
-        _members = [new LimitedEngine(host.Engine)];
+        _members = [new LimitedConsumer(new EngineBandwidth(host.Engine))];
         settings.Changed += Wake;
     }
 
@@ -61,9 +59,13 @@ internal sealed class BandwidthLimiter : IDisposable
     }
 
     /// <summary>Makes a torrent engine share the rate limits with the others until the result is disposed of.</summary>
-    public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
+    public Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation) =>
+        JoinAsync(new EngineBandwidth(engine), cancellation);
+
+    /// <summary>Makes a consumer share the rate limits with the others until the result is disposed of.</summary>
+    public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
-        var member = new LimitedEngine(engine);
+        var member = new LimitedConsumer(consumer);
         lock (_lock) _members.Add(member);
         Wake();
         await ApplyAsync(cancellation);
@@ -77,7 +79,7 @@ internal sealed class BandwidthLimiter : IDisposable
         try
         {
             var limits = GetCurrentDecision().Limits;
-            LimitedEngine[] members;
+            LimitedConsumer[] members;
             lock (_lock) members = [.. _members];
             if (members.Length > 1)
                 foreach (var member in members)
@@ -138,19 +140,19 @@ internal sealed class BandwidthLimiter : IDisposable
                 _wakeSignal.Release();
     }
 
-    private void Leave(LimitedEngine member)
+    private void Leave(LimitedConsumer member)
     {
         lock (_lock) _members.Remove(member);
         Wake();
     }
 
-    private sealed class Membership(BandwidthLimiter bandwidth, LimitedEngine member) : IDisposable
+    private sealed class Membership(BandwidthLimiter bandwidth, LimitedConsumer member) : IDisposable
     {
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>A torrent engine with its share of the rate limits and its recently measured transfer rates.</summary>
-    private sealed class LimitedEngine(ITorrentEngine engine)
+    /// <summary>A consumer with its share of the rate limits and its recently measured transfer rates.</summary>
+    private sealed class LimitedConsumer(IBandwidthConsumer consumer)
     {
         private (long Up, long Down, long Ms)? _last;
 
@@ -162,8 +164,8 @@ internal sealed class BandwidthLimiter : IDisposable
         {
             try
             {
-                var counters = await engine.GetCountersAsync(cancellation);
-                var (up, down, now) = (counters[Sent], counters[Received], clock.Now.MonotonicMs);
+                var (up, down) = await consumer.GetByteCountsAsync(cancellation);
+                var now = clock.Now.MonotonicMs;
                 if (_last is { } last && now > last.Ms)
                 {
                     UpRate = (up - last.Up) * 1000 / (now - last.Ms);
@@ -183,7 +185,7 @@ internal sealed class BandwidthLimiter : IDisposable
             if (share == Assigned) return;
             try
             {
-                await engine.SetLimitsAsync(share.Up, share.Down, cancellation);
+                await consumer.SetLimitsAsync(share, cancellation);
                 Assigned = share;
             }
             catch (ObjectDisposedException)

@@ -90,6 +90,18 @@ public static class SettingTable
         Example = "20 MB/s",
     };
 
+    /// <summary>The most traffic in a calendar month, in bytes.</summary>
+    public static Setting MonthlyTraffic { get; } = new(
+        "limits.monthly", SettingValueType.Size, "",
+        "Maximum traffic per calendar month, upload and download together, for seeding, relaying and downloads; " +
+        "unlimited if not set")
+    {
+        Variable = "WEIGHTSWARM_MONTHLY",
+        Flag = "--monthly",
+        IsLive = true,
+        Example = "1TB",
+    };
+
     /// <summary>The time windows in which the rate limits of a schedule section apply.</summary>
     public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
         "when", SettingValueType.Times, "mon-fri 08:00-18:00",
@@ -108,6 +120,24 @@ public static class SettingTable
     public static Setting ScheduleDownload { get; } = CreateScheduleSetting(
         "download", SettingValueType.Rate, "2 MB/s",
         "Maximum download rate at these times; if not set, the same as at other times");
+
+    /// <summary>Whether this node relays for members that cannot reach each other.</summary>
+    public static Setting Relay { get; } = new(
+        "relay.enabled", SettingValueType.Boolean, "true",
+        "Relay traffic between members that cannot reach each other, if this node accepts incoming connections")
+    {
+        Variable = "WEIGHTSWARM_RELAY",
+        IsLive = true,
+    };
+
+    /// <summary>The rate limit for relayed traffic.</summary>
+    public static Setting RelayRate { get; } = new(
+        "relay.rate", SettingValueType.Rate, "2 MB/s", "Maximum rate at which this node forwards data for others")
+    {
+        Variable = "WEIGHTSWARM_RELAY_RATE",
+        Flag = "--relay-rate",
+        IsLive = true,
+    };
 
     /// <summary>The amount of disk space donated to the network in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
@@ -190,7 +220,8 @@ public static class SettingTable
     public static ImmutableArray<Setting> All { get; } =
     [
         Listen, GossipPort, TorrentPort, HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
-        Upload, Download, ScheduleTimes, ScheduleUpload, ScheduleDownload,
+        Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
+        Relay, RelayRate,
         DonationSize, DonationPath,
         WorkOnBattery, WorkOnMetered,
         NotifyTo, NotifyAlive, SmtpPort,

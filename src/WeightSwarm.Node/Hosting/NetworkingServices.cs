@@ -1,0 +1,38 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>Registers the services of the networking layer.</summary>
+internal static class NetworkingServices
+{
+    public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
+        .AddPauseSources(options)
+        .AddSingleton(s =>
+            SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(
+            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmCoreWorkQueue>(), ModelCatalogueStatus.Find))
+        .AddSingleton<ReachabilityTracker>()
+        .AddSingleton<AdvertisedEndpoints>()
+        .AddSingleton<PeerMetadataServer>()
+        .AddSingleton<PeerMetadataFetcher>()
+        .AddSingleton<GossipAdmissionControl>()
+        .AddSingleton<GossipDialer>()
+        .AddSingleton<AwaitedModelTracker>()
+        .AddSingleton<NatConnectBackRequester>()
+        .AddSingleton<ModelMetadataProvider>()
+        .AddSingleton<ManifestFileSearcher>()
+        .AddSingleton<DownloadOriginTracker>()
+        .AddSingleton<WorkPauseGate>()
+        .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
+        .AddSingleton<TorrentEngineHost>()
+        .AddSingleton<BandwidthLimiter>()
+        .AddSingleton<TrafficMeter>();
+}

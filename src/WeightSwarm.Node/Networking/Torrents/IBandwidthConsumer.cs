@@ -1,0 +1,26 @@
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>Something that transfers data and gets a share of the owner's rate limits.</summary>
+internal interface IBandwidthConsumer
+{
+    /// <summary>Returns the bytes sent and received since the consumer was created.</summary>
+    Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation);
+
+    /// <summary>Sets the consumer's limits, in bytes per second; 0 means unlimited.</summary>
+    Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation);
+}
+
+/// <summary>A torrent engine as a consumer of bandwidth.</summary>
+internal sealed class EngineBandwidth(ITorrentEngine engine) : IBandwidthConsumer
+{
+    public async Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)
+    {
+        var counters = await engine.GetCountersAsync(cancellation);
+        return (counters["net.sent_bytes"], counters["net.recv_bytes"]);
+    }
+
+    public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation) =>
+        engine.SetLimitsAsync(limits.Up, limits.Down, cancellation);
+}
