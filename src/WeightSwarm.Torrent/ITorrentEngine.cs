@@ -36,6 +36,9 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Connects to a peer for one torrent. Idempotent; a failure shows only in the counters.</summary>
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 
+    /// <summary>Returns the peers that are connected or being connected; null if the torrent is unknown.</summary>
+    Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation);
+
     /// <summary>
     /// Adds a web seed (BEP 19): the URL, ending with a slash, of the folder that contains the torrent's folder. The
     /// server must respond to each request with the correct range or not at all: after any other status, an engine may

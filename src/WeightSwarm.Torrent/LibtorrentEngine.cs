@@ -124,7 +124,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         return RunAsync(() => _torrents.GetRequired(key).Native.Connect(peer), cancellation);
     }
 
-    /// <summary>Returns the connected peers; null if the torrent is unknown.</summary>
+    /// <inheritdoc />
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
             torrent.Native.GetPeers(), static peer => new TorrentPeer(

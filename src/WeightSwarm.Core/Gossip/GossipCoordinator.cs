@@ -70,7 +70,11 @@ internal sealed class GossipCoordinator
     /// <summary>The peers that have completed the handshake.</summary>
     public IEnumerable<ConnectedPeerInfo> Peers =>
         _sessions.All.Where(s => s.IsEstablished)
-            .Select(s => new ConnectedPeerInfo(s.Peer, s.Remote, s.Active, s.RttMs));
+            .Select(s => new ConnectedPeerInfo(s.Peer, s.Remote, s.Active, s.RttMs)
+            {
+                IsOutbound = s.Outbound,
+                IsRelayed = s.IsRelayed,
+            });
 
     public int SessionCount => _sessions.Count;
 
@@ -245,11 +249,14 @@ internal sealed class GossipCoordinator
             case V1.Frame.KindOneofCase.ContentPart:
             case V1.Frame.KindOneofCase.Challenge:
             case V1.Frame.KindOneofCase.Call:
+            case V1.Frame.KindOneofCase.TunnelOffer:
             case V1.Frame.KindOneofCase.Answer:
                 session.UsedMs = now.MonotonicMs;
                 _outbox.Add(new CoreOutput.Content(session.Id, frame));
                 break;
-            case V1.Frame.KindOneofCase.Reached: Reachability.OnReached(session, frame.Reached); break;
+            case V1.Frame.KindOneofCase.Reached when !session.IsRelayed:
+                Reachability.OnReached(session, frame.Reached);
+                break;
             case V1.Frame.KindOneofCase.Close: Drop(session, "the peer closed"); break;
             // Ignore frame kinds from later versions.
             case V1.Frame.KindOneofCase.None: break;
@@ -289,8 +296,12 @@ internal sealed class GossipCoordinator
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
         session.Liveness = _dependencies.Liveness.GetPulse(session.Peer);
         _dependencies.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
-        if (hello.ObservedIp.Length is 4 or 16) Reachability.OnAddressObserved(new IPAddress(hello.ObservedIp.Span));
-        Reachability.OnHandshakeCompleted(session, hello);
+        if (!session.IsRelayed)
+        {
+            if (hello.ObservedIp.Length is 4 or 16)
+                Reachability.OnAddressObserved(new IPAddress(hello.ObservedIp.Span));
+            Reachability.OnHandshakeCompleted(session, hello);
+        }
         _overlay.RequestIfWanted(session, now);
         _bucketLinks.OnHandshakeCompleted(session, now);
         // Only the dialler initiates; one session covers both directions.
@@ -300,16 +311,18 @@ internal sealed class GossipCoordinator
 
     /// <summary>
     /// Closes one of two streams to the same peer, and returns whether the new one survives. After simultaneous dials,
-    /// both sides keep the stream opened by the smaller id. If the streams have the same direction, or one is older
-    /// than a dial can take, the newer wins: the peer has restarted, or a second node is using its key and must be
-    /// detected.
+    /// both sides keep a direct stream over a relayed one, or else the stream opened by the smaller id. If the streams
+    /// have the same direction, or one is older than a dial can take, the newer wins: the peer has restarted, or a
+    /// second node is using its key and must be detected.
     /// </summary>
     private bool ResolveDuplicateStream(Session session)
     {
         if (_sessions.FindByPeer(session.Peer) is not { } other) return true;
-        var isSimultaneous = session.Outbound != other.Outbound && session.OpenedMs - other.OpenedMs < MaxDialMs;
         var keepOutbound = _dependencies.Self.CompareTo(session.Peer) < 0;
-        var loser = !isSimultaneous || session.Outbound == keepOutbound ? other : session;
+        var newWins = session.OpenedMs - other.OpenedMs >= MaxDialMs || (session.IsRelayed != other.IsRelayed
+            ? other.IsRelayed
+            : session.Outbound == other.Outbound || session.Outbound == keepOutbound);
+        var loser = newWins ? other : session;
         Drop(loser, "a second stream between the same two nodes");
         return loser != session;
     }

@@ -79,7 +79,7 @@ internal sealed class GossipNeighbourManager(
     public bool RequestLink(Session session, Instant now)
     {
         if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
-        if (!admission.MayLink(session.Peer, now)) return false;
+        if (!MayLink(session, now)) return false;
         (session.WeWantLink, session.LinkRequestedMs, session.ForBucket) = (true, now.MonotonicMs, false);
         outbox.Send(session.Id, new V1.Frame
         {
@@ -101,7 +101,7 @@ internal sealed class GossipNeighbourManager(
         {
             // Reject explicitly, or the requester would count on this link and not look for another.
             session.WeWantLink = session.PeerWantsLink =
-                HasCapacityFor(session, GetMaxGranted(message.Urgent)) && admission.MayLink(session.Peer, now);
+                HasCapacityFor(session, GetMaxGranted(message.Urgent)) && MayLink(session, now);
             session.ForBucket = session.WeWantLink && ServesBucket(session.Peer);
             var answer = new V1.Neighbour { Active = session.WeWantLink };
             outbox.Send(session.Id, new V1.Frame { Neighbour = answer });
@@ -126,7 +126,8 @@ internal sealed class GossipNeighbourManager(
     /// </summary>
     public void Rotate(Instant now)
     {
-        var others = sessions.All.Where(s => s.IsEstablished && !s.WeWantLink && !s.PeerWantsLink).ToList();
+        var others = sessions.All.Where(s => s.IsEstablished && !s.IsRelayed && !s.WeWantLink && !s.PeerWantsLink)
+            .ToList();
         var links = sessions.All.Where(s => s.Active).ToList();
         if (others.Count == 0) return;
         if (links.Count >= WantedNeighbours)
@@ -147,7 +148,11 @@ internal sealed class GossipNeighbourManager(
     public bool ServesBucket(NodeId peer) =>
         records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
 
-    private bool WantsLinkTo(Session session) => WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice;
+    // Both ends of a relayed stream already get broadcasts through the relay.
+    private bool MayLink(Session session, Instant now) => !session.IsRelayed && admission.MayLink(session.Peer, now);
+
+    private bool WantsLinkTo(Session session) =>
+        !session.IsRelayed && (WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice);
 
     private int GetMaxGranted(bool urgent) =>
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;

@@ -47,7 +47,10 @@ internal sealed class GossipSessionTable
 
     public Session Add(CoreInput.SessionOpened opened, Instant now)
     {
-        var session = new Session(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now);
+        var session = new Session(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now)
+        {
+            IsRelayed = opened.IsRelayed,
+        };
         _inOrder.Add(session.Id, session);
         _byId.GetOrAddRef(session.Id) = session;
         _all = null;

@@ -67,7 +67,7 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutput
                 NetworkId = ByteString.CopyFrom(records.Network.Hash.ToArray()),
                 Protocol = Protocol,
                 GossipPort = (uint)(isIPv6 ? IPv6GossipPort : GossipPort),
-                ObservedIp = ByteString.CopyFrom(session.Remote.Address.GetAddressBytes()),
+                ObservedIp = ByteString.CopyFrom(session.IsRelayed ? [] : session.Remote.Address.GetAddressBytes()),
                 Version = Version,
                 KeepsCatalogue = true,
             },

@@ -20,7 +20,8 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;
         var timeoutMs = records.Timings.ReconcileFarMs;
-        if (session.UsedMs + timeoutMs < now.MonotonicMs && members.HasMonitoringLink(session.Peer))
+        if (session.UsedMs + timeoutMs < now.MonotonicMs && !session.IsRelayed &&
+            members.HasMonitoringLink(session.Peer))
             session.UsedMs = now.MonotonicMs;
         return session.UsedMs + timeoutMs + 1;
     }

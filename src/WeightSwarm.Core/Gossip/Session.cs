@@ -20,6 +20,8 @@ internal sealed class Session(
     public bool Outbound { get; } = outbound;
     public IPEndPoint Remote { get; } = remote;
 
+    /// <summary>Whether the stream runs through a relay. Such a stream carries requests, never broadcasts.</summary>
+    public bool IsRelayed { get; init; }
     public long OpenedMs { get; } = now.MonotonicMs;
     /// <summary>When the last frame arrived.</summary>
     public long LastHeardMs { get; set; } = now.MonotonicMs;

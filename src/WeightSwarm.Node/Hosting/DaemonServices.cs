@@ -18,8 +18,6 @@ using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;

@@ -4,6 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -26,7 +27,7 @@ internal static class NetworkingServices
         .AddSingleton<GossipAdmissionControl>()
         .AddSingleton<GossipDialer>()
         .AddSingleton<AwaitedModelTracker>()
-        .AddSingleton<NatConnectBackRequester>()
+        .AddTunnels()
         .AddSingleton<ModelMetadataProvider>()
         .AddSingleton<ManifestFileSearcher>()
         .AddSingleton<DownloadOriginTracker>()
@@ -35,4 +36,17 @@ internal static class NetworkingServices
         .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<TrafficMeter>();
+
+    private static IServiceCollection AddTunnels(this IServiceCollection services) => services
+        .AddSingleton<RelayStatistics>()
+        .AddSingleton<TunnelTransport>()
+        .AddSingleton<TunnelRendezvous>()
+        .AddSingleton<TunnelAcceptor>()
+        .AddSingleton<TunnelDialer>()
+        .AddSingleton<Relay>()
+        .AddSingleton<ITunnelListener, TunnelListener>()
+        .AddSingleton<PeerConnector>()
+        .AddSingleton<IPeerConnector>(s => s.GetRequiredService<PeerConnector>())
+        .AddSingleton<NatConnectBackRequester>()
+        .AddSingleton<HolderConnector>();
 }

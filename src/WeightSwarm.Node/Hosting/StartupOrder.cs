@@ -16,6 +16,7 @@ using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas;
@@ -51,6 +52,7 @@ internal static class StartupOrder
             .AddHosted<NetworkMembershipService>()
             .AddHosted<DhtPeerDiscovery>()
             .AddHosted<PortMapper>()
+            .AddHosted<RelayLoop>()
             .AddHosted<LocalAddressMonitor>()
             .AddHosted<ReplicaLoop>()
             .AddHosted<StartupReplicaLoader>()

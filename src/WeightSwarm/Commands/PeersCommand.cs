@@ -34,6 +34,7 @@ internal static class PeersCommand
         json.WriteString("node_id", peer.NodeId);
         json.WriteOptional("address", peer.Address);
         json.WriteBoolean("neighbour", peer.Neighbour);
+        json.WriteBoolean("relayed", peer.Relayed);
         json.WriteBoolean("connected", peer.Connected);
         json.WriteString("liveness", peer.Liveness);
         json.WriteNumber("absent_seconds", peer.AbsentS);
@@ -96,7 +97,7 @@ internal static class PeersCommand
     private static string FormatNumber(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private static string FormatLink(PeerInfo peer) =>
-        peer.Neighbour ? "neighbour" : peer.Connected ? "connected" : "-";
+        peer.Neighbour ? "neighbour" : peer.Relayed ? "relayed" : peer.Connected ? "connected" : "-";
 
     private static string FormatLiveness(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness

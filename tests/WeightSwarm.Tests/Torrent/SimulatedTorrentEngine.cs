@@ -77,6 +77,9 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         Run(() => Find(key) is not null && _known.Add((key, peer.Port)));
 
+    public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
+        throw new NotSupportedException("the simulated engine has no connections");
+
     public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation) => Run(() => Find(key));
 
     public Task RemoveWebSeedAsync(string key, Uri url, CancellationToken cancellation) => Task.CompletedTask;

@@ -42,7 +42,8 @@ internal sealed class SessionRateLimiter
             V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope > 1 =>
                 _reconciledBuckets.TryTake(limits.ReconciledBuckets, 1, nowMs),
             V1.Frame.KindOneofCase.Reconcile => _reconciled.TryTake(limits.Reconciled, 1, nowMs),
-            V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call =>
+            V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call
+                or V1.Frame.KindOneofCase.TunnelOffer =>
                 _contents.TryTake(limits.Contents, ToTokens(bytes, ControlBytes), nowMs),
             // Only the requester knows whether these were requested.
             V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer => true,

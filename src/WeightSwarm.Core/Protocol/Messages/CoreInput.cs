@@ -22,6 +22,12 @@ public abstract record CoreInput
         /// one as a protocol violation.
         /// </summary>
         public bool PeerAcceptsProof { get; init; } = true;
+
+        /// <summary>
+        /// Whether the stream runs through a relay. It then says nothing about either side's address or reachability,
+        /// and <see cref="Remote"/> is 0.0.0.0.
+        /// </summary>
+        public bool IsRelayed { get; init; }
     }
 
     /// <summary>A stream was closed by either side.</summary>

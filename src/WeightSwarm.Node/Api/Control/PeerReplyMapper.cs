@@ -36,6 +36,7 @@ internal static class PeerReplyMapper
             NodeId = id.ToString(),
             Address = GetAddress(core, id, session),
             Connected = session is not null,
+            Relayed = session is { IsRelayed: true },
             Neighbour = session is { Active: true },
             Liveness = ClassifyLiveness(core, absentMs),
             AbsentS = (ulong)(absentMs / 1000),
@@ -56,7 +57,8 @@ internal static class PeerReplyMapper
     private static string GetAddress(SwarmCore core, NodeId id, ConnectedPeerInfo? session)
     {
         var addresses = PeerAddresses.GetGossipAddresses(core, id);
-        return session?.Remote.ToString() ?? (addresses.Count > 0 ? addresses[0].ToString() : "");
+        return session is { IsRelayed: false } ? session.Remote.ToString()
+            : addresses.Count > 0 ? addresses[0].ToString() : "";
     }
 
     /// <summary>Classifies a node by how long it has been unreachable, using the network's timeouts.</summary>

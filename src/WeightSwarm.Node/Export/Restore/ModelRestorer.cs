@@ -8,6 +8,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -58,7 +59,7 @@ internal sealed class ModelRestorer(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
     BandwidthLimiter bandwidth,
     AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
-    NatConnectBackRequester natHolders, IVolumeInspector volumes,
+    HolderConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
     ReplicaTable table, WorkPauseGate gate, IHostApplicationLifetime lifetime)
 {
@@ -230,25 +231,25 @@ internal sealed class ModelRestorer(
             Origin = swarmOnly ? null : origin,
             IsPrivate = await inbox.IsPrivateAsync(cancellation),
         };
-        if (await fetch.RunAsync(token => GetSourcesAsync(selection, own, token), timeout, cancellation))
+        if (await fetch.RunAsync((key, token) => GetSourcesAsync(selection, own, key, token), timeout, cancellation))
             return fetch.FetchedBytes;
         throw await CreateStallErrorAsync(entry, staging.Folder, timeout, fetch, cancellation);
     }
 
     private ITorrentEngine CreateEngine() => engines.Create(TorrentEngineHost.CreateTemporaryOptions(options));
 
-    /// <summary>Lists the peers to download from, including this daemon, which serves its data over loopback.</summary>
+    /// <summary>Connects to the holders. Returns this daemon, which serves its own data, as another source.</summary>
     private async Task<RestoreDownloadSources> GetSourcesAsync(
-        RestoreFileSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
+        RestoreFileSelection selection, ITorrentEngine fetcher, string key, CancellationToken cancellation)
     {
         var model = selection.Content.Entry.ModelId;
-        await natHolders.CallAsync(model, fetcher, cancellation);
-        var (peers, underReplicated, held) = await inbox.QueryAsync(core => (
-            ModelSourcePeerFinder.GetSourceAddresses(core, model), ModelSourcePeerFinder.GetScarceSlices(core, model),
+        await holders.ConnectAsync(fetcher, key, model, [.. selection.GetSlices()], cancellation);
+        var (underReplicated, held) = await inbox.QueryAsync(core => (
+            ModelSourcePeerFinder.GetScarceSlices(core, model),
             core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
         var own = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
         return new RestoreDownloadSources(
-            [new IPEndPoint(own, engine.Engine.ListenPort), .. peers],
+            [new IPEndPoint(own, engine.Engine.ListenPort)],
             selection.GetSlices().Any(slice => underReplicated.Contains(slice) && !held.Contains(slice)));
     }
 
@@ -273,7 +274,7 @@ internal sealed class ModelRestorer(
     {
         { ReceivedCorruptPiece: true } =>
             "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
-        { Peers: 0 } => "no holder responds on its BitTorrent port: check that the port is open on those nodes",
+        { Peers: 0 } => "no holder can be reached, directly or through a relay: see `weightswarm doctor`",
         _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
     };
 

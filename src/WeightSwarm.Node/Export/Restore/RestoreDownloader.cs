@@ -11,6 +11,9 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal sealed record RestoreDownloadSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 
+/// <summary>Finds the current sources for the torrent with the given key in the restore's engine.</summary>
+internal delegate Task<RestoreDownloadSources> RestoreSourceFinder(string key, CancellationToken cancellation);
+
 /// <summary>
 /// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
 /// completes, the disk fails or it stalls. Periodically saves which pieces are verified.
@@ -50,7 +53,7 @@ internal sealed class RestoreDownloader(
     /// </summary>
     /// <exception cref="ControlException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
-        Func<CancellationToken, Task<RestoreDownloadSources>> sources, TimeSpan timeout,
+        RestoreSourceFinder sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
@@ -62,7 +65,7 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RunRoundAsync(
-        TorrentPoller poller, Func<CancellationToken, Task<RestoreDownloadSources>> sources, TimeSpan timeout,
+        TorrentPoller poller, RestoreSourceFinder sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         _isChecked = false;
@@ -87,7 +90,7 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task<RoundEnd> PollUntilDoneAsync(
-        TorrentPoller poller, Func<CancellationToken, Task<RestoreDownloadSources>> sources, StallDetector stall,
+        TorrentPoller poller, RestoreSourceFinder sources, StallDetector stall,
         CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
@@ -111,11 +114,11 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task ConnectAsync(
-        Func<CancellationToken, Task<RestoreDownloadSources>> sources, CancellationToken cancellation)
+        RestoreSourceFinder sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
         _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
-        var now = await sources(cancellation);
+        var now = await sources(_key, cancellation);
         foreach (var peer in now.Peers) await engine.ConnectPeerAsync(_key, peer, cancellation);
         if (Origin is not null)
             await Origin.UpdateAsync(_key, selection.Content, _isChecked && now.NeedsOrigin, cancellation);

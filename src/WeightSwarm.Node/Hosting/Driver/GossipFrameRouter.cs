@@ -1,5 +1,8 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Tunnels;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
@@ -8,11 +11,11 @@ namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
 /// Routes the gossip frames that the protocol state machine does not handle: requests for manifests and .torrents,
-/// audit challenges and responses, and the BitTorrent addresses of peers that store data this node is fetching.
+/// audit challenges and responses, and requests to open a BitTorrent connection or a tunnel.
 /// </summary>
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, ProofChallengeExchange exchange,
-    PossessionProofServer possessionProofs,
+    PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmCoreWorkQueue inbox,
     TimedChallengeServer timed, FetchProgressProofServer progress, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
@@ -35,15 +38,22 @@ internal sealed class GossipFrameRouter(
         switch (frame.KindCase)
         {
             case Frame.KindOneofCase.ContentGet: content.Serve(frame.ContentGet, stream.Send); break;
-            case Frame.KindOneofCase.Call: OnCall(stream, frame.Call); break;
+            case Frame.KindOneofCase.Call: _ = OnCallAsync(stream, frame.Call); break;
+            case Frame.KindOneofCase.TunnelOffer: tunnels.OnOffer(stream.Peer, frame.TunnelOffer); break;
             case Frame.KindOneofCase.Challenge: RouteChallenge(stream, frame.Challenge); break;
         }
     }
 
-    private void OnCall(GossipStream stream, Call call)
+    private async Task OnCallAsync(GossipStream stream, Call call)
     {
-        if (call.Port is > 0 and <= IPEndPoint.MaxPort && Hash256.TryRead(call.Model.Span, out var model))
-            fetches.Post(new ReplicaWorkQueue.PeerCalled(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
+        if (call.Port is 0 or > IPEndPoint.MaxPort || !Hash256.TryRead(call.Model.Span, out var model)) return;
+        // A relayed stream has no address. The caller's record is unverified, so it must not point into this LAN.
+        List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await inbox.QueryAsync(
+            core => PeerAddresses.GetTorrentAddresses(core, stream.Peer).Select(endpoint => endpoint.Address)
+                .Where(address => IpAddressPrefix.GetHost(address) is not null).ToList(),
+            CancellationToken.None);
+        foreach (var address in addresses)
+            fetches.Post(new ReplicaWorkQueue.PeerCalled(model, new IPEndPoint(address, (int)call.Port)));
     }
 
     private void RouteChallenge(GossipStream stream, Challenge challenge)

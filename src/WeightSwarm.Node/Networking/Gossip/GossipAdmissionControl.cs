@@ -55,7 +55,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     /// <summary>Runs a newly accepted connection, or aborts it before reading any data.</summary>
     public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var address = connection.RemoteEndPoint is IPEndPoint remote ? GetHostKey(remote.Address) : IPAddress.None;
+        var address = GetHostKey(connection);
         if (!TryEnter(address))
         {
             connection.Abort();
@@ -69,8 +69,21 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         }
         finally
         {
-            Leave(address);
+            Leave(guarded.CountsForHost ? address : null);
         }
+    }
+
+    /// <summary>
+    /// Stops counting a connection against its host's limit, though not against the total. For a member's tunnels,
+    /// which have a limit of their own and must not crowd out its gossip stream.
+    /// </summary>
+    public void ExemptFromHostLimit(ConnectionContext connection)
+    {
+        if (connection.Features.Get<GossipConnection>() is not { CountsForHost: true } guarded) return;
+        guarded.CountsForHost = false;
+        lock (_lock)
+            if (_hosts.TryGetValue(GetHostKey(connection), out var host))
+                host.Open--;
     }
 
     /// <summary>Releases the handshake slot and continues the connection pipeline.</summary>
@@ -105,12 +118,12 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         }
     }
 
-    internal void Leave(IPAddress address)
+    internal void Leave(IPAddress? address)
     {
         lock (_lock)
         {
             _open--;
-            if (_hosts.TryGetValue(address, out var host)) host.Open--;
+            if (address is not null && _hosts.TryGetValue(address, out var host)) host.Open--;
         }
     }
 
@@ -123,6 +136,9 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         Array.Clear(bytes, 8, 8);
         return new IPAddress(bytes);
     }
+
+    private static IPAddress GetHostKey(ConnectionContext connection) =>
+        connection.RemoteEndPoint is IPEndPoint remote ? GetHostKey(remote.Address) : IPAddress.None;
 
     private void RemoveIdleHosts(long now)
     {

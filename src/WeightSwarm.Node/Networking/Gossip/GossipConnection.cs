@@ -24,6 +24,9 @@ internal sealed class GossipConnection : IDisposable
         _closeTimer = new Timer(_ => connection.Abort());
     }
 
+    /// <summary>Whether the connection counts against the connection limit of the peer's host.</summary>
+    public bool CountsForHost { get; set; } = true;
+
     /// <summary>Waits for a handshake slot; false if the peer disconnects first.</summary>
     public async Task<bool> AcquireSlotAsync()
     {

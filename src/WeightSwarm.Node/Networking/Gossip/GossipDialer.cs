@@ -1,5 +1,3 @@
-using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -80,15 +78,7 @@ internal sealed partial class GossipDialer(
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         UseProxy = false,
-        SslOptions = new SslClientAuthenticationOptions
-        {
-            EnabledSslProtocols = SslProtocols.Tls13,
-            CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
-            ClientCertificates = [certificate],
-            LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
-            RemoteCertificateValidationCallback = (_, presented, _, _) =>
-                PeerCertificateIdentity.GetNodeId(presented) is { } key && accept(key),
-        },
+        SslOptions = PeerCertificateIdentity.CreateClientOptions(certificate, accept),
     };
 
     [LoggerMessage(1001, LogLevel.Debug, "Could not open a gossip session with {Address}: {Reason}")]

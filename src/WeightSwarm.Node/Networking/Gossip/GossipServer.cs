@@ -4,16 +4,19 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>Serves the gossip port: a single gRPC service over mutual TLS 1.3.</summary>
+/// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
 internal sealed class GossipServer(
-    DaemonOptions options, X509Certificate2 certificate, GossipStreamTable sessions, GossipAdmissionControl gate)
+    DaemonOptions options, X509Certificate2 certificate, GossipStreamTable sessions, GossipAdmissionControl gate,
+    ITunnelListener tunnels)
     : IsolatedWebServer("gossip")
 {
     protected override void Listen(KestrelServerOptions kestrel)
@@ -31,10 +34,18 @@ internal sealed class GossipServer(
                 // Certificates are self-signed. Only the key matters; its node id is passed to the core.
                 ClientCertificateValidation = (presented, _, _) =>
                     PeerCertificateIdentity.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
-                OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
+                OnAuthenticate = (_, tls) =>
+                {
+                    tls.CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy();
+                    tls.ApplicationProtocols!.Add(ITunnelListener.Protocol);
+                },
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
             });
             endpoint.Use(next => connection => GossipAdmissionControl.OnHandshakeCompletedAsync(connection, next));
+            endpoint.Use(next => connection =>
+                connection.Features.Get<ISslStreamFeature>()?.SslStream is { } tls &&
+                tls.NegotiatedApplicationProtocol == ITunnelListener.Protocol
+                    ? tunnels.RunAsync(connection, tls) : next(connection));
         });
     }
 
@@ -48,7 +59,12 @@ internal sealed class GossipServer(
             GossipLimits.FrameBytes + 64 * 1024;
     }
 
-    protected override void AddServices(IServiceCollection services) => services.AddPlainGrpc(GossipLimits.FrameBytes);
+    protected override void AddServices(IServiceCollection services)
+    {
+        services.AddPlainGrpc(GossipLimits.FrameBytes);
+        // A rate-limited relay fills this buffer on every connection, and the default is 1 MiB.
+        services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = 128 * 1024);
+    }
 
     protected override void Map(WebApplication app) =>
         app.MapGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)));

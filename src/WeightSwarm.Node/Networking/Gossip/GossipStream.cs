@@ -38,6 +38,9 @@ internal sealed class GossipStream(
     public NodeId Peer => peer;
     public IPEndPoint Remote => remote;
 
+    /// <summary>Whether the stream runs through a relay, in which case <see cref="Remote"/> is 0.0.0.0.</summary>
+    public bool IsRelayed { get; init; }
+
     /// <summary>Whether both sides have sent their hello frame; until then the peer may be a non-member.</summary>
     public bool IsEstablished => _helloSent && _helloReceived && !_closing;
 

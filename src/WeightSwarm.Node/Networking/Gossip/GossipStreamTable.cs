@@ -25,13 +25,22 @@ internal sealed partial class GossipStreamTable(
         NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
         RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
 
+    /// <summary>Runs an authenticated stream through a relay until it ends.</summary>
+    public Task RunRelayedAsync(
+        NodeId peer, bool outbound, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) => RunAsync(
+        new CoreInput.SessionOpened(NextId(), peer, outbound, new IPEndPoint(IPAddress.Any, 0)) { IsRelayed = true },
+        reader, writer);
+
+    /// <summary>A number that changes whenever the node leaves its network.</summary>
+    public long Generation => Interlocked.Read(ref _generation);
+
     private SessionId NextId() => new(Interlocked.Increment(ref _lastId));
 
     private async Task RunAsync(
         CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
     {
         var (id, peer, outbound, remote) = opened;
-        using var stream = new GossipStream(id, peer, remote, reader, writer);
+        using var stream = new GossipStream(id, peer, remote, reader, writer) { IsRelayed = opened.IsRelayed };
         _streams[id] = stream;
         try
         {
@@ -91,11 +100,11 @@ internal sealed partial class GossipStreamTable(
     /// <summary>Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no established stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>Builds a frame from a peer's address and sends it. Returns 1, or 0 if not connected.</summary>
-    public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
+    /// <summary>Builds a frame for a peer's stream and sends it. Returns 1, or 0 if not connected.</summary>
+    public int SendTo(NodeId peer, Func<GossipStream, Frame> frame)
     {
         var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
-        foreach (var stream in streams) stream.Send(frame(stream.Remote));
+        foreach (var stream in streams) stream.Send(frame(stream));
         return streams.Count;
     }
 
@@ -126,10 +135,10 @@ internal sealed partial class GossipStreamTable(
     {
         try
         {
-            var generation = Interlocked.Read(ref _generation);
+            var generation = Generation;
             await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
             // The handshake would give the new network's id to a member of the old one.
-            if (generation != Interlocked.Read(ref _generation)) return;
+            if (generation != Generation) return;
             if (call is null) inbox.Post(new CoreInput.DialFailed(address));
             else await RunAsync(
                 new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)

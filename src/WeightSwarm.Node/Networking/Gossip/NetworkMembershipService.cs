@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -16,7 +17,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class NetworkMembershipService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,
-    GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate)
+    GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate,
+    RelayStatistics relay)
     : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _membershipLock = new(1, 1);
@@ -150,6 +152,8 @@ internal sealed class NetworkMembershipService(
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
             Asn = labels.Asn,
             Country = labels.Country,
+            UsesRelays = !options.IsLoopbackOnly,
+            OffersRelay = relay.IsOffered,
         };
     }
 

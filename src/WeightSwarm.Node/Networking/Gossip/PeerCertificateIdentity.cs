@@ -1,3 +1,5 @@
+using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -14,6 +16,18 @@ internal static class PeerCertificateIdentity
         VerificationFlags = X509VerificationFlags.AllFlags,
         DisableCertificateDownloads = true,
     };
+
+    /// <summary>Creates TLS options that present this node's certificate and check only the server's key.</summary>
+    public static SslClientAuthenticationOptions CreateClientOptions(
+        X509Certificate2 certificate, Func<NodeId, bool> accept) => new()
+        {
+            EnabledSslProtocols = SslProtocols.Tls13,
+            CertificateChainPolicy = CreateNoChainPolicy(),
+            ClientCertificates = [certificate],
+            LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
+            RemoteCertificateValidationCallback = (_, presented, _, _) =>
+                GetNodeId(presented) is { } key && accept(key),
+        };
 
     public static NodeId? GetNodeId(X509Certificate? presented)
     {

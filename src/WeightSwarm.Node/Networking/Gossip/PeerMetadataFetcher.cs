@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// complete content with the right hash.
 /// </summary>
 internal sealed class PeerMetadataFetcher(
-    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, SwarmCoreWorkQueue inbox)
+    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, IPeerConnector connector)
 {
     private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(10), _sessionTimeout = TimeSpan.FromSeconds(5);
 
@@ -53,7 +52,7 @@ internal sealed class PeerMetadataFetcher(
             if (await FetchFromPeerAsync(peer, hash, maxBytes, cancellation) is { } bytes)
                 return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
         foreach (var holder in holders.Except(connected))
-            if (await ConnectAsync(holder, cancellation) &&
+            if (await connector.ConnectAsync(holder, _sessionTimeout, cancellation) &&
                 await FetchFromPeerAsync(holder, hash, maxBytes, cancellation) is { } bytes)
                 return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
         return null;
@@ -87,23 +86,5 @@ internal sealed class PeerMetadataFetcher(
         var response = parts.WaitAsync(hash, offset, _partTimeout, cancellation);
         var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
         return sessions.SendTo(peer, new Frame { ContentGet = get }) > 0 ? await response : null;
-    }
-
-    private async Task<bool> ConnectAsync(NodeId peer, CancellationToken cancellation)
-    {
-        var addresses = await inbox.QueryAsync(core => PeerAddresses.GetGossipAddresses(core, peer), cancellation);
-        foreach (var address in addresses) sessions.Dial(address, peer);
-        return addresses.Count > 0 && await WaitUntilAsync(() => sessions.Peers.Contains(peer), cancellation);
-    }
-
-    private static async Task<bool> WaitUntilAsync(Func<bool> condition, CancellationToken cancellation)
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var waited = TimeSpan.Zero; waited < _sessionTimeout; waited += timer.Period)
-        {
-            if (condition()) return true;
-            await timer.WaitForNextTickAsync(cancellation);
-        }
-        return condition();
     }
 }

@@ -58,7 +58,10 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     public int Restores => Math.Clamp(Shared / 1000, 1, 16);
 
     /// <summary>The most inbound connections on the gossip port.</summary>
-    public int GossipConnections => Math.Min(GetShare(14), 512);
+    public int GossipConnections => Math.Min(GetShare(11), 512);
+
+    /// <summary>The most tunnels that end at this node, 2 to 128. Each needs up to two descriptors.</summary>
+    public int Tunnels => Math.Min(GetShare(3) / 2, 128);
 
     /// <summary>The most connections to each of the two HTTP ports, local and LAN.</summary>
     public int HttpConnections => GetShare(6);

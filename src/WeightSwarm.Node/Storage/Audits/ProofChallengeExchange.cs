@@ -2,16 +2,13 @@ using System.Collections.Concurrent;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends proof challenges to peers and matches responses to the waiting callers. Thread-safe.</summary>
-internal sealed class ProofChallengeExchange(SwarmCoreWorkQueue inbox, GossipStreamTable sessions, Clock clock)
+internal sealed class ProofChallengeExchange(IPeerConnector connector, GossipStreamTable sessions, Clock clock)
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
-
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
     /// <summary>Delivers a response to its waiting caller. Returns false and drops it if there is none.</summary>
@@ -39,23 +36,8 @@ internal sealed class ProofChallengeExchange(SwarmCoreWorkQueue inbox, GossipStr
     }
 
     /// <summary>Dials the peer if necessary, and returns whether the gossip handshake has completed.</summary>
-    internal async Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
-    {
-        if (await IsConnectedAsync(peer, cancellation)) return true;
-        var addresses = await inbox.QueryAsync(core => PeerAddresses.GetGossipAddresses(core, peer), cancellation);
-        if (addresses.Count == 0) return false;
-        foreach (var address in addresses) sessions.Dial(address, peer);
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
-        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
-        {
-            await timer.WaitForNextTickAsync(cancellation);
-            if (await IsConnectedAsync(peer, cancellation)) return true;
-        }
-        return false;
-    }
-
-    private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
-        inbox.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+    internal Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation) =>
+        connector.ConnectAsync(peer, timeout, cancellation);
 
     private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)
     {

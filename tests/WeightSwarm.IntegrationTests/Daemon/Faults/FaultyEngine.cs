@@ -101,6 +101,9 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         engine.ConnectPeerAsync(key, peer, cancellation);
 
+    public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
+        engine.GetPeersAsync(key, cancellation);
+
     public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation) =>
         engine.AddWebSeedAsync(key, url, cancellation);
 

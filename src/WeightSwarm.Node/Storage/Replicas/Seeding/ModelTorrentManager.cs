@@ -1,7 +1,7 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// that time.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
-    TorrentEngineHost host, SwarmCoreWorkQueue inbox, NatConnectBackRequester natHolders, StoredSliceTracker holdings,
+    TorrentEngineHost host, HolderConnector holders, StoredSliceTracker holdings,
     V1TorrentSeeder v1Torrents,
     ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
@@ -147,14 +147,9 @@ internal sealed partial class ModelTorrentManager(
         Engine.GetPiecesAsync(replica.Key, stopping);
 
     /// <summary>Connects to all online nodes that store or are fetching a model. Known peers are ignored.</summary>
-    public async Task ConnectAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        if (!replica.IsShared) return;
-        var peers = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetSourceAddresses(core, replica.Entry.ModelId), stopping);
-        foreach (var peer in peers) await Engine.ConnectPeerAsync(replica.Key, peer, stopping);
-        await natHolders.CallAsync(replica.Entry.ModelId, Engine, stopping);
-    }
+    public Task ConnectAsync(LocalReplica replica, CancellationToken stopping) => replica.IsShared
+        ? holders.ConnectAsync(Engine, replica.Key, replica.Entry.ModelId, replica.Wanted, stopping)
+        : Task.CompletedTask;
 
     /// <summary>Connects to a peer that asked to be dialled for a model because it cannot reach this node.</summary>
     public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>

@@ -16,7 +16,7 @@ public sealed class DescriptorBudgetTests
             var total = runtime + DescriptorBudget.Reserved + Sum(budget.MainEngine)
                 + (budget.Restores + DescriptorBudget.DownloadEngines) * temporary + budget.GossipConnections
                 + 2L * budget.HttpConnections + budget.ControlConnections + 2L * budget.WebSeedConnections
-                + budget.FolderWatchers;
+                + budget.FolderWatchers + 2L * budget.Tunnels;
             Assert.InRange(total, budget.MinLimit / 2, limit);
         }
     }

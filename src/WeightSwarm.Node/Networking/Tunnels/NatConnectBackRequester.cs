@@ -2,12 +2,13 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
 
-namespace WeightSwarm.Node.Networking.Manifests;
+namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
 internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipStreamTable sessions, Clock clock)
@@ -29,7 +30,7 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
             core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n))
                 .ToList(),
             cancellation);
-        foreach (var holder in behindNat.Where(holder => IsDue(holder, model, engine.ListenPort)))
+        foreach (var holder in behindNat.Intersect(sessions.Peers).Where(holder => IsDue(holder, model, engine.ListenPort)))
             sessions.SendTo(holder, stream => new Frame
             {
                 Call = new Call
@@ -42,12 +43,12 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
 
     /// <summary>
     /// Returns the BitTorrent port that a peer should dial: the router's external port if the peer has a public IPv4
-    /// address, otherwise the local port.
+    /// address or is reached through a relay, otherwise the local port.
     /// </summary>
-    private static int GetPortForPeer(IPEndPoint peer, ITorrentEngine engine)
+    private static int GetPortForPeer(GossipStream stream, ITorrentEngine engine)
     {
-        var isBeyondRouter = peer.AddressFamily == AddressFamily.InterNetwork &&
-            IpAddressPrefix.GetHost(peer.Address) is not null;
+        var isBeyondRouter = stream.IsRelayed || stream.Remote.AddressFamily == AddressFamily.InterNetwork &&
+            IpAddressPrefix.GetHost(stream.Remote.Address) is not null;
         return (isBeyondRouter ? engine.GetExternalPort(engine.ListenPort) : null) ?? engine.ListenPort;
     }
 

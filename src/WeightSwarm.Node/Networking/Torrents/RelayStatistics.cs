@@ -1,0 +1,29 @@
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>The activity of this node's relay, for <c>status</c> and the metrics. Thread-safe.</summary>
+internal sealed class RelayStatistics
+{
+    private long _bytes;
+    private volatile int _circuits;
+    private volatile bool _isOffered;
+
+    /// <summary>Bytes forwarded since the daemon started.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>The number of open circuits.</summary>
+    public int Circuits
+    {
+        get => _circuits;
+        set => _circuits = value;
+    }
+
+    /// <summary>Whether this node currently offers to relay for other members.</summary>
+    public bool IsOffered
+    {
+        get => _isOffered;
+        set => _isOffered = value;
+    }
+
+    /// <summary>Records forwarded bytes. A byte that is received and sent on counts once.</summary>
+    public void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);
+}

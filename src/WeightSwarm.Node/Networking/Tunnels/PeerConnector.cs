@@ -1,0 +1,104 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <inheritdoc cref="IPeerConnector"/>
+internal sealed class PeerConnector(
+    SwarmCoreWorkQueue inbox, GossipStreamTable sessions, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
+    IHostApplicationLifetime lifetime) : IPeerConnector
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
+        _maxDirectWait = TimeSpan.FromSeconds(3), _minRetryDelay = TimeSpan.FromSeconds(1),
+        _maxRetryDelay = TimeSpan.FromSeconds(16);
+
+    // Peers that have a relayed stream or an attempt at one, and peers that are being connected in the background.
+    private readonly ConcurrentDictionary<NodeId, bool> _relayed = new(), _background = new();
+
+    // The delay after the last attempt, for peers whose last attempt failed or ended quickly.
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _retryDelays = new();
+
+    public async Task<bool> ConnectAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (await IsConnectedAsync(peer, cancellation)) return true;
+        var (addresses, hasRelay) = await inbox.QueryAsync(
+            core => (PeerAddresses.GetGossipAddresses(core, peer),
+                TunnelDialer.GetRoutes(core, peer, forData: false).Count > 0),
+            cancellation);
+        if (addresses.Count == 0 && !hasRelay) return false;
+        foreach (var address in addresses) sessions.Dial(address, peer);
+        var directWait = addresses.Count == 0 ? TimeSpan.Zero : timeout / 2 < _maxDirectWait ? timeout / 2
+            : _maxDirectWait;
+        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
+        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
+        {
+            if (hasRelay && waited >= directWait && _relayed.TryAdd(peer, true)) _ = RunRelayedAsync(peer);
+            await timer.WaitForNextTickAsync(cancellation);
+            if (await IsConnectedAsync(peer, cancellation)) return true;
+        }
+        return false;
+    }
+
+    /// <summary>Starts connecting to a peer, unless that is already in progress.</summary>
+    public void ConnectInBackground(NodeId peer)
+    {
+        if (_background.TryAdd(peer, true)) _ = ConnectOnceAsync();
+
+        async Task ConnectOnceAsync()
+        {
+            try
+            {
+                await ConnectAsync(peer, TunnelTransport.SetupTimeout, lifetime.ApplicationStopping);
+            }
+            catch (OperationCanceledException)
+            {
+                // The daemon is stopping.
+            }
+            finally
+            {
+                _background.TryRemove(peer, out _);
+            }
+        }
+    }
+
+    private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
+        inbox.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+
+    private async Task RunRelayedAsync(NodeId peer)
+    {
+        try
+        {
+            var started = clock.Time.GetTimestamp();
+            await RunTunnelAsync(peer);
+            // Attempts count against the relay's connection rate limit, which this node's own stream needs too.
+            if (clock.Time.GetElapsedTime(started) > TunnelTransport.SetupTimeout) _retryDelays.TryRemove(peer, out _);
+            else
+                await Task.Delay(
+                    _retryDelays.AddOrUpdate(peer, _minRetryDelay, (_, last) => Backoff.Next(last, _maxRetryDelay)),
+                    clock.Time, lifetime.ApplicationStopping);
+        }
+        catch (OperationCanceledException)
+        {
+            // The daemon is stopping.
+        }
+        finally
+        {
+            _relayed.TryRemove(peer, out _);
+        }
+    }
+
+    private async Task RunTunnelAsync(NodeId peer)
+    {
+        var generation = sessions.Generation;
+        using var slot = transport.Quota.TryTake(peer);
+        using var tunnel = slot is null ? null
+            : await tunnels.OpenAsync(peer, model: null, lifetime.ApplicationStopping);
+        // The handshake would give a new network's id to a member of the old one.
+        if (tunnel is null || generation != sessions.Generation) return;
+        var frames = new TunnelFrameStream(tunnel.Stream);
+        await sessions.RunRelayedAsync(peer, outbound: true, frames, frames);
+    }
+}

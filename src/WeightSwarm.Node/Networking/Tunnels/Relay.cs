@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>
+/// Joins two members that cannot reach each other. Both connect to this node, so it never dials an address on anyone's
+/// behalf. It forwards encrypted bytes, within its own rate limit and its share of the owner's limits. Thread-safe.
+/// </summary>
+internal sealed class Relay(
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, GossipAdmissionControl gate,
+    BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer, IDisposable
+{
+    private const int MaxCircuitsPerMember = 32;
+
+    // A circuit has two connections, and half of the gossip port's connections are kept for gossip.
+    private readonly TunnelQuota _quota = new(gate.MaxConnections / 4, MaxCircuitsPerMember);
+    private readonly ConcurrentDictionary<Circuit, bool> _circuits = new();
+    private readonly RelayRateLimiter _limiter = new(clock.Time);
+    private readonly SemaphoreSlim _joinLock = new(1, 1);
+    private readonly Lock _rateLock = new();
+    private IDisposable? _bandwidthShare;
+    private (int Own, RateLimits Share) _limits;
+    private long _forwarded;
+
+    /// <summary>Sets the relay's own limit, in bytes per second; 0 means unlimited.</summary>
+    public void SetRate(int rate) => ChangeLimits(limits => limits with { Own = rate });
+
+    /// <summary>Connects a member to another and forwards their bytes until either disconnects.</summary>
+    /// <param name="caller">The authenticated member's connection.</param>
+    /// <param name="target">The member to reach.</param>
+    /// <param name="model">The model that is to be transferred; null for gossip.</param>
+    /// <param name="cancellation">Closes the circuit.</param>
+    /// <returns>The reason for a refusal, or null if the circuit ran.</returns>
+    public async Task<string?> RunAsync(
+        TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)
+    {
+        if (!statistics.IsOffered) return "this node does not relay";
+        if (target == caller.Peer || !await transport.IsMemberAsync(target, cancellation))
+            return "the target is not another member";
+        using var slot = _quota.TryTake(caller.Peer);
+        if (slot is null) return "this relay is full";
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        end.CancelAfter(TunnelTransport.SetupTimeout);
+        using var callee = await rendezvous.CallAsync(target, end.Token);
+        var circuit = new Circuit(caller.Peer, target, model, end);
+        circuit.Priority = await inbox.QueryAsync(circuit.GetPriority, end.Token);
+        await caller.Stream.WriteMessageAsync(new RelayReply(), end.Token);
+        end.CancelAfter(Timeout.InfiniteTimeSpan);
+        try
+        {
+            _circuits[circuit] = true;
+            await OnCircuitsChangedAsync();
+            await StreamSplice.RunAsync(
+                caller.Stream, callee.Stream, (bytes, token) => ForwardAsync(circuit, bytes, token), end.Token);
+        }
+        finally
+        {
+            _circuits.TryRemove(circuit, out _);
+            await OnCircuitsChangedAsync();
+        }
+        return null;
+    }
+
+    /// <summary>Updates the circuits' priorities, and closes those that may no longer be relayed.</summary>
+    public async Task ReviewAsync(CancellationToken cancellation)
+    {
+        foreach (var circuit in _circuits.Keys)
+        {
+            circuit.Priority = await inbox.QueryAsync(circuit.GetPriority, cancellation);
+            if (!statistics.IsOffered || !await transport.IsMemberAsync(circuit.Caller, cancellation) ||
+                !await transport.IsMemberAsync(circuit.Target, cancellation))
+                circuit.Close();
+        }
+    }
+
+    public Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)
+    {
+        var bytes = Interlocked.Read(ref _forwarded);
+        return Task.FromResult((bytes, bytes));
+    }
+
+    public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation)
+    {
+        ChangeLimits(current => current with { Share = limits });
+        return Task.CompletedTask;
+    }
+
+    public void Dispose() => _joinLock.Dispose();
+
+    private async Task ForwardAsync(Circuit circuit, int bytes, CancellationToken cancellation)
+    {
+        await _limiter.WaitAsync(bytes, circuit.Priority, cancellation);
+        Interlocked.Add(ref _forwarded, bytes);
+        statistics.AddBytes(bytes);
+    }
+
+    /// <summary>Holds a share of the owner's rate limits only while a circuit is open.</summary>
+    private async Task OnCircuitsChangedAsync()
+    {
+        await _joinLock.WaitAsync();
+        try
+        {
+            statistics.Circuits = _circuits.Count;
+            if (!_circuits.IsEmpty) _bandwidthShare ??= await bandwidth.JoinAsync(this, CancellationToken.None);
+            else
+            {
+                _bandwidthShare?.Dispose();
+                _bandwidthShare = null;
+                ChangeLimits(limits => limits with { Share = default });
+            }
+        }
+        finally
+        {
+            _joinLock.Release();
+        }
+    }
+
+    private void ChangeLimits(Func<(int Own, RateLimits Share), (int Own, RateLimits Share)> change)
+    {
+        lock (_rateLock)
+        {
+            _limits = change(_limits);
+            int[] rates = [_limits.Own, _limits.Share.Up, _limits.Share.Down];
+            _limiter.Rate = rates.Where(rate => rate > 0).DefaultIfEmpty().Min();
+        }
+    }
+
+    private sealed class Circuit(NodeId caller, NodeId target, Hash256? model, CancellationTokenSource end)
+    {
+        public NodeId Caller => caller;
+        public NodeId Target => target;
+        public RelayPriority Priority { get; set; }
+
+        public RelayPriority GetPriority(SwarmCore? core) => model is not { } id ? RelayPriority.Gossip
+            : ModelSourcePeerFinder.GetScarceSlices(core, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+
+        public void Close()
+        {
+            try
+            {
+                end.Cancel();
+            }
+            catch (ObjectDisposedException)
+            {
+                // The circuit ended during the review.
+            }
+        }
+    }
+}

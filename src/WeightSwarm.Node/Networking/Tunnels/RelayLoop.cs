@@ -1,0 +1,47 @@
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>
+/// Keeps this node's relay offer in line with its settings, pauses and reachability. A node behind NAT instead keeps a
+/// stream open to its own relay, through which others reach it.
+/// </summary>
+internal sealed class RelayLoop(
+    DaemonOptions options, LiveSettings settings, WorkPauseGate pause, SwarmCoreWorkQueue inbox, Relay relay,
+    RelayStatistics statistics, NetworkMembershipService network, PeerConnector connector, Clock clock,
+    BackgroundFailureHandler failure) : BackgroundLoop(failure)
+{
+    // Finding the node's own relay scans all members.
+    private const int TicksPerRelayCheck = 15;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+        using var timer = new PeriodicTimer(_interval, clock.Time);
+        var ticks = 0L;
+        do
+        {
+            var isBehindNat = await inbox.QueryAsync(core => core?.IsBehindNat, stopping);
+            relay.SetRate(settings.Latest.Get<int>(SettingTable.RelayRate));
+            var offers = isBehindNat == false && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
+            if (offers != statistics.IsOffered)
+            {
+                statistics.IsOffered = offers;
+                network.RefreshDescription();
+            }
+            await relay.ReviewAsync(stopping);
+            if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await inbox.QueryAsync(
+                core => core?.View is { } view ? RelaySelector.Select(view, core.Self) : [], stopping) is [var own, ..])
+                connector.ConnectInBackground(own);
+        }
+        while (await timer.WaitForNextTickAsync(stopping));
+    }
+}

@@ -1,0 +1,61 @@
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>The order in which a relay at its rate limit serves traffic.</summary>
+internal enum RelayPriority
+{
+    /// <summary>Model data of which other copies exist.</summary>
+    Normal,
+
+    /// <summary>Data of a model that has a slice with only one online replica.</summary>
+    LastCopy,
+
+    /// <summary>Gossip: metadata, audits and proofs, which are small and have deadlines.</summary>
+    Gossip,
+}
+
+/// <summary>
+/// A token bucket with priorities. A lower priority needs a fuller bucket, so it gets only what the higher ones leave.
+/// A chunk that has waited for two seconds is promoted, so that starved connections do not time out. Thread-safe.
+/// </summary>
+internal sealed class RelayRateLimiter(TimeProvider time)
+{
+    private const double BurstSeconds = 0.25, MinBurstBytes = 64 * 1024;
+
+    private static readonly TimeSpan _promotionWait = TimeSpan.FromSeconds(2), _minWait = TimeSpan.FromMilliseconds(1),
+        _maxWait = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _lock = new();
+    private long _filledAt = time.GetTimestamp();
+    private double _tokens;
+
+    /// <summary>The limit in bytes per second; 0 means unlimited.</summary>
+    public int Rate { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Waits until a chunk of the given size may be sent.</summary>
+    public async Task WaitAsync(int bytes, RelayPriority priority, CancellationToken cancellation)
+    {
+        var started = time.GetTimestamp();
+        while (TryTake(bytes, priority, time.GetElapsedTime(started)) is { } wait)
+            await Task.Delay(wait, time, cancellation);
+    }
+
+    /// <summary>Takes tokens for a chunk and returns null, or returns how long to wait before trying again.</summary>
+    internal TimeSpan? TryTake(int bytes, RelayPriority priority, TimeSpan waited)
+    {
+        if (Rate is not (> 0 and var rate)) return null;
+        var burst = Math.Max(rate * BurstSeconds, MinBurstBytes);
+        var level = Math.Min((int)priority + (int)(waited / _promotionWait), (int)RelayPriority.Gossip);
+        var needed = burst / 2 * ((int)RelayPriority.LastCopy - level);
+        lock (_lock)
+        {
+            var now = time.GetTimestamp();
+            _tokens = Math.Min(burst, _tokens + time.GetElapsedTime(_filledAt, now).TotalSeconds * rate);
+            _filledAt = now;
+            if (_tokens < needed)
+                return TimeSpan.FromTicks(Math.Clamp(
+                    TimeSpan.FromSeconds((needed - _tokens) / rate).Ticks, _minWait.Ticks, _maxWait.Ticks));
+            _tokens -= bytes;
+            return null;
+        }
+    }
+}

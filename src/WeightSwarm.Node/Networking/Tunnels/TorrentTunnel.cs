@@ -1,0 +1,82 @@
+using System.Net.Sockets;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>
+/// Presents a holder to the torrent engine as a loopback address that accepts one connection. The tunnel is opened only
+/// when the engine connects. libtorrent tries uTP for three seconds first, which gives a direct path a head start.
+/// </summary>
+internal sealed class TorrentTunnel : IDisposable
+{
+    private static readonly TimeSpan _acceptTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly CancellationTokenSource _closed;
+    private readonly Task _running;
+
+    private TorrentTunnel(
+        NodeId holder, Hash256 model, TunnelDialer dialer, IDisposable slot, CancellationToken stopping)
+    {
+        var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        (Holder, Address) = (holder, (IPEndPoint)listener.LocalEndpoint);
+        _closed = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        _running = RunAsync(listener, model, dialer, slot, _closed.Token);
+    }
+
+    public NodeId Holder { get; }
+
+    /// <summary>The address to give to the engine.</summary>
+    public IPEndPoint Address { get; }
+
+    public bool HasEnded => _running.IsCompleted;
+
+    /// <summary>Starts listening; null if too many tunnels or files are open.</summary>
+    public static TorrentTunnel? TryStart(
+        NodeId holder, Hash256 model, TunnelDialer dialer, TunnelQuota quota, CancellationToken stopping)
+    {
+        if (quota.TryTake(holder) is not { } slot) return null;
+        try
+        {
+            return new TorrentTunnel(holder, model, dialer, slot, stopping);
+        }
+        catch (SocketException)
+        {
+            slot.Dispose();
+            return null;
+        }
+    }
+
+    public void Dispose()
+    {
+        _closed.Cancel();
+        _closed.Dispose();
+    }
+
+    private static async Task<Socket> AcceptOneAsync(TcpListener listener, CancellationToken closed)
+    {
+        using var owned = listener;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closed);
+        timeout.CancelAfter(_acceptTimeout);
+        return await listener.AcceptSocketAsync(timeout.Token);
+    }
+
+    private async Task RunAsync(
+        TcpListener listener, Hash256 model, TunnelDialer dialer, IDisposable slot, CancellationToken closed)
+    {
+        try
+        {
+            await using var engine = new NetworkStream(await AcceptOneAsync(listener, closed), ownsSocket: true);
+            engine.Socket.NoDelay = true;
+            using var tunnel = await dialer.OpenAsync(Holder, model, closed);
+            if (tunnel is not null) await StreamSplice.RunAsync(engine, tunnel.Stream, beforeWrite: null, closed);
+        }
+        catch (Exception e) when (StreamSplice.IsDisconnect(e))
+        {
+            // If the download still needs this holder, it stalls and gets a new tunnel.
+        }
+        finally
+        {
+            slot.Dispose();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>The called end of a tunnel: connects a member to this node's gossip or to its torrent engine.</summary>
+internal sealed partial class TunnelAcceptor(
+    DaemonOptions options, TunnelTransport transport, GossipStreamTable sessions, TorrentEngineHost engine,
+    IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
+{
+    // Offers that are being answered. Until the inner handshake, only the offering peer is known.
+    private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
+
+    /// <summary>Answers a peer's offer in the background, by connecting to that peer.</summary>
+    public void OnOffer(NodeId peer, TunnelOffer offer)
+    {
+        if (offer.Ticket.Length == TunnelRendezvous.TicketBytes && !options.IsLoopbackOnly)
+            _ = Task.Run(() => AnswerAsync(peer, offer, lifetime.ApplicationStopping));
+    }
+
+    /// <summary>Runs a tunnel on a connection that a member opened to this node, until it ends.</summary>
+    public async Task AcceptAsync(TunnelConnection outer, CancellationToken stopping)
+    {
+        using var slot = _answering.TryTake(outer.Peer);
+        if (slot is not null) await RunAsync(outer, slot, stopping);
+    }
+
+    private async Task AnswerAsync(NodeId peer, TunnelOffer offer, CancellationToken stopping)
+    {
+        try
+        {
+            using var slot = _answering.TryTake(peer) ?? throw new IOException("too many tunnels are being set up");
+            using var timeout = CreateSetupTimeout(stopping);
+            using var outer = await transport.ConnectAsync(peer, timeout.Token);
+            await outer.Stream.WriteMessageAsync(new RelayRequest { Ticket = offer.Ticket }, timeout.Token);
+            await RunAsync(outer, slot, stopping);
+        }
+        catch (Exception e) when (StreamSplice.IsDisconnect(e))
+        {
+            LogFailed(peer.ShortId, e.Message);
+        }
+    }
+
+    private async Task RunAsync(TunnelConnection outer, IDisposable setup, CancellationToken stopping)
+    {
+        using var timeout = CreateSetupTimeout(stopping);
+        using var tunnel = await transport.SecureAsServerAsync(outer, timeout.Token);
+        var request = await tunnel.Stream.ReadMessageAsync(TunnelRequest.Parser, timeout.Token);
+        // The relay is not trusted to have checked this.
+        if (!await transport.IsMemberAsync(tunnel.Peer, timeout.Token))
+            throw new IOException($"{tunnel.Peer.ShortId} is not a member");
+        using var slot = transport.Quota.TryTake(tunnel.Peer) ?? throw new IOException("too many tunnels are open");
+        setup.Dispose();
+        if (request.Bittorrent)
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            await ConnectToEngineAsync(socket, timeout.Token);
+            await using var local = new NetworkStream(socket);
+            await StreamSplice.RunAsync(tunnel.Stream, local, beforeWrite: null, stopping);
+        }
+        else
+        {
+            var frames = new TunnelFrameStream(tunnel.Stream);
+            await sessions.RunRelayedAsync(tunnel.Peer, outbound: false, frames, frames);
+        }
+    }
+
+    private async Task ConnectToEngineAsync(Socket socket, CancellationToken cancellation)
+    {
+        var address = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
+        // libtorrent takes two peers with the same address and listen port for one, and drops the second.
+        if (address.AddressFamily == AddressFamily.InterNetwork)
+            socket.Bind(new IPEndPoint(new IPAddress([127, NextOctet(), NextOctet(), NextOctet()]), 0));
+        await socket.ConnectAsync(address, engine.Engine.ListenPort, cancellation);
+
+        static byte NextOctet() => (byte)RandomNumberGenerator.GetInt32(1, 255);
+    }
+
+    private static CancellationTokenSource CreateSetupTimeout(CancellationToken stopping)
+    {
+        var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        timeout.CancelAfter(TunnelTransport.SetupTimeout);
+        return timeout;
+    }
+
+    [LoggerMessage(1041, LogLevel.Debug, "A tunnel offered by {Peer} failed: {Reason}")]
+    private partial void LogFailed(string peer, string reason);
+}

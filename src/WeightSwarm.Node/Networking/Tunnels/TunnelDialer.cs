@@ -1,0 +1,89 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>Opens tunnels to members, using a third node's relay only if neither end can be dialled.</summary>
+internal sealed partial class TunnelDialer(
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, ILogger<TunnelDialer> log)
+{
+    private const int MaxRelaysTried = 3;
+
+    /// <summary>
+    /// Returns the nodes at whose gossip port a tunnel to the target can be made, best first: the target, this node,
+    /// then relays. The first two apply only to model data, since a direct gossip stream needs no tunnel.
+    /// </summary>
+    public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
+    {
+        if (core?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
+            return [];
+        List<NodeId> routes = [];
+        if (forData && node.IsDialable) routes.Add(target);
+        if (forData && !core.IsBehindNat) routes.Add(core.Self);
+        return [.. routes, .. RelaySelector.Select(view, target).Where(r => r != core.Self).Take(MaxRelaysTried)];
+    }
+
+    /// <summary>
+    /// Opens a tunnel for a BitTorrent connection, or for gossip if <paramref name="model"/> is null. Returns null if
+    /// every route fails. The caller holds a slot of <see cref="TunnelTransport.Quota"/>.
+    /// </summary>
+    public async Task<TunnelConnection?> OpenAsync(NodeId target, Hash256? model, CancellationToken cancellation)
+    {
+        var (self, routes) = await inbox.QueryAsync(
+            core => (core?.Self, GetRoutes(core, target, model is not null)), cancellation);
+        foreach (var via in routes)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            timeout.CancelAfter(TunnelTransport.SetupTimeout);
+            TunnelConnection? tunnel = null;
+            try
+            {
+                var outer = via == self ? await rendezvous.CallAsync(target, timeout.Token)
+                    : await RequestAsync(via, target, model, timeout.Token);
+                tunnel = await transport.SecureAsClientAsync(outer, target, timeout.Token);
+                await tunnel.Stream.WriteMessageAsync(
+                    new TunnelRequest { Bittorrent = model is not null }, timeout.Token);
+                LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
+                return tunnel;
+            }
+            catch (Exception e) when (StreamSplice.IsDisconnect(e))
+            {
+                tunnel?.Dispose();
+                cancellation.ThrowIfCancellationRequested();
+                LogFailed(target.ShortId, via.ShortId, e.Message);
+            }
+        }
+        return null;
+    }
+
+    private async Task<TunnelConnection> RequestAsync(
+        NodeId via, NodeId target, Hash256? model, CancellationToken cancellation)
+    {
+        var connection = await transport.ConnectAsync(via, cancellation);
+        try
+        {
+            var request = new RelayRequest
+            {
+                Target = ByteString.CopyFrom(target.Hash.ToArray()),
+                Model = ByteString.CopyFrom(model?.ToArray() ?? []),
+            };
+            await connection.Stream.WriteMessageAsync(request, cancellation);
+            var reply = await connection.Stream.ReadMessageAsync(RelayReply.Parser, cancellation);
+            return reply.Refusal.Length == 0 ? connection
+                : throw new IOException($"refused: {string.Concat(reply.Refusal.Where(c => !char.IsControl(c)))}");
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    [LoggerMessage(1042, LogLevel.Debug, "Opened a {Purpose} tunnel to {Target} at {Via}")]
+    private partial void LogOpened(string purpose, string target, string via);
+
+    [LoggerMessage(1043, LogLevel.Debug, "Could not open a tunnel to {Target} at {Via}: {Reason}")]
+    private partial void LogFailed(string target, string via, string reason);
+}

@@ -1,0 +1,40 @@
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>Limits open tunnels, in total and for each node. Thread-safe.</summary>
+internal sealed class TunnelQuota(int total, int perNode)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, int> _byNode = [];
+    private int _open;
+
+    /// <summary>Takes a slot until the result is disposed of; null if a limit is reached.</summary>
+    public IDisposable? TryTake(NodeId node)
+    {
+        lock (_lock)
+        {
+            var taken = _byNode.GetValueOrDefault(node);
+            if (_open >= total || taken >= perNode) return null;
+            (_open, _byNode[node]) = (_open + 1, taken + 1);
+            return new Slot(this, node);
+        }
+    }
+
+    private void Release(NodeId node)
+    {
+        lock (_lock)
+        {
+            _open--;
+            if (--_byNode[node] == 0) _byNode.Remove(node);
+        }
+    }
+
+    private sealed class Slot(TunnelQuota quota, NodeId node) : IDisposable
+    {
+        private int _isReleased;
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _isReleased, 1) == 0) quota.Release(node);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>
+/// Makes a tunnel's two layers of mutual TLS 1.3: the connection to a member's gossip port, and the end-to-end layer
+/// inside it, which a relay can neither read nor alter. Failures throw what <see cref="StreamSplice.IsDisconnect"/>
+/// accepts.
+/// </summary>
+internal sealed class TunnelTransport(
+    X509Certificate2 certificate, GossipAdmissionControl gate, SwarmCoreWorkQueue inbox)
+{
+    /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
+    public static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(4);
+
+    /// <summary>The slots for tunnels that end at this node, whichever side opened them.</summary>
+    public TunnelQuota Quota { get; } =
+        new(DescriptorBudget.Current.Tunnels, Math.Max(2, DescriptorBudget.Current.Tunnels / 8));
+
+    /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
+    public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation) =>
+        !gate.IsBanned(node) && await inbox.QueryAsync(core => core?.Nodes.ContainsKey(node) == true, cancellation);
+
+    /// <summary>
+    /// Connects to a member's gossip port: at the address from which it was last dialled successfully, or else at those
+    /// in its node record.
+    /// </summary>
+    public async Task<TunnelConnection> ConnectAsync(NodeId member, CancellationToken cancellation)
+    {
+        var addresses = await inbox.QueryAsync(
+            core => (core?.Peers ?? []).Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
+                .Select(p => p.Remote).Union(PeerAddresses.GetGossipAddresses(core, member)).ToList(),
+            cancellation);
+        var failure = "it has no address";
+        foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))
+        {
+            try
+            {
+                return await ConnectAsync(address, member, cancellation);
+            }
+            catch (Exception e) when (StreamSplice.IsDisconnect(e) && !cancellation.IsCancellationRequested)
+            {
+                failure = $"{address}: {e.Message}";
+            }
+        }
+        throw new IOException($"cannot connect to {member.ShortId}: {failure}");
+    }
+
+    /// <summary>Starts end-to-end TLS with the expected node. Takes ownership of the outer connection.</summary>
+    public Task<TunnelConnection> SecureAsClientAsync(
+        TunnelConnection outer, NodeId expected, CancellationToken cancellation) => AuthenticateAsync(
+        outer.Stream, outer, tls => tls.AuthenticateAsClientAsync(CreateClientOptions(expected), cancellation));
+
+    /// <summary>Accepts end-to-end TLS from any node that is not banned. Takes ownership of the connection.</summary>
+    public Task<TunnelConnection> SecureAsServerAsync(TunnelConnection outer, CancellationToken cancellation) =>
+        AuthenticateAsync(outer.Stream, outer, tls => tls.AuthenticateAsServerAsync(
+            new SslServerAuthenticationOptions
+            {
+                EnabledSslProtocols = SslProtocols.Tls13,
+                ServerCertificate = certificate,
+                ClientCertificateRequired = true,
+                AllowTlsResume = false,
+                CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
+                RemoteCertificateValidationCallback = (_, presented, _, _) =>
+                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
+            },
+            cancellation));
+
+    private static async Task<TunnelConnection> AuthenticateAsync(
+        Stream transport, IDisposable owner, Func<SslStream, Task> handshake)
+    {
+        var tls = new SslStream(transport, leaveInnerStreamOpen: true);
+        try
+        {
+            await handshake(tls);
+            var peer = PeerCertificateIdentity.GetNodeId(tls.RemoteCertificate)
+                ?? throw new AuthenticationException("the peer has no node key");
+            return new TunnelConnection(tls, peer, Close);
+        }
+        catch
+        {
+            Close();
+            throw;
+        }
+
+        void Close()
+        {
+            tls.Dispose();
+            owner.Dispose();
+        }
+    }
+
+    private async Task<TunnelConnection> ConnectAsync(IPEndPoint address, NodeId member, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(_connectTimeout);
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(address, timeout.Token);
+        var tcp = new NetworkStream(socket, ownsSocket: true);
+        var options = CreateClientOptions(member);
+        options.ApplicationProtocols = [ITunnelListener.Protocol];
+        return await AuthenticateAsync(tcp, tcp, tls => tls.AuthenticateAsClientAsync(options, cancellation));
+    }
+
+    private SslClientAuthenticationOptions CreateClientOptions(NodeId expected) =>
+        PeerCertificateIdentity.CreateClientOptions(certificate, key => key == expected && !gate.IsBanned(key));
+}
