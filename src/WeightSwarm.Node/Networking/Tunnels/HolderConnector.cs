@@ -21,8 +21,9 @@ internal sealed class HolderConnector(
     private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4;
     private const long ForgetAfterMs = 5 * 60_000;
 
-    // A holder that accepts gossip connections nearly always accepts BitTorrent too.
-    private const long MinDialableGraceMs = 4_000;
+    // How long a direct path gets; at most a fifth and a half of a restore's timeout. A holder that accepts gossip
+    // connections nearly always accepts BitTorrent too, so it gets longer.
+    private const long GraceMs = 5_000, DialableGraceMs = 15_000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
@@ -48,9 +49,9 @@ internal sealed class HolderConnector(
         if (await engine.GetStatusAsync(key, cancellation) is not { State: TorrentState.Downloading } status) return;
         var download = GetDownload(engine.ListenPort, model);
         download.Schedule.Update(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs);
-        var graceMs = timings.RestoreTimeoutMs / 24;
-        var due = holders.Where(holder => download.Schedule.IsDue(
-            holder.IsDialable ? Math.Max(MinDialableGraceMs, 3 * graceMs) : graceMs)).ToList();
+        var due = holders.Where(holder => download.Schedule.IsDue(holder.IsDialable
+            ? Math.Min(DialableGraceMs, timings.RestoreTimeoutMs / 2)
+            : Math.Min(GraceMs, timings.RestoreTimeoutMs / 5))).ToList();
         if (due.Count == 0 && download.Tunnels.Count == 0) return;
 
         var direct = FindConnected(holders, await engine.GetPeersAsync(key, cancellation) ?? []);

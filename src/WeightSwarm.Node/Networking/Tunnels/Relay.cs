@@ -41,9 +41,9 @@ internal sealed class Relay(
     public async Task<string?> RunAsync(
         TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)
     {
-        if (!statistics.IsOffered) return "this node does not relay";
         if (target == caller.Peer || !await transport.IsMemberAsync(target, cancellation))
             return "the target is not another member";
+        if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
         if (slot is null) return "this relay is full";
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

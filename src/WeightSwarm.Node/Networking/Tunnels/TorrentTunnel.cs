@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
 /// Presents a holder to the torrent engine as a loopback address that accepts one connection. The tunnel is opened only
-/// when the engine connects. libtorrent tries uTP for three seconds first, which gives a direct path a head start.
+/// when the engine connects.
 /// </summary>
 internal sealed class TorrentTunnel : IDisposable
 {
@@ -57,7 +57,16 @@ internal sealed class TorrentTunnel : IDisposable
         using var owned = listener;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closed);
         timeout.CancelAfter(_acceptTimeout);
-        return await listener.AcceptSocketAsync(timeout.Token);
+        var refusing = UtpRefuser.RunAsync((IPEndPoint)listener.LocalEndpoint, timeout.Token);
+        try
+        {
+            return await listener.AcceptSocketAsync(timeout.Token);
+        }
+        finally
+        {
+            await timeout.CancelAsync();
+            await refusing;
+        }
     }
 
     private async Task RunAsync(

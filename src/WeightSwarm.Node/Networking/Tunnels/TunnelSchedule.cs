@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// </summary>
 internal sealed class TunnelSchedule
 {
-    // A tunnel takes about four seconds to deliver its first bytes.
+    // A tunnel may take several seconds to deliver its first bytes.
     private const long MinRetryMs = 5_000, MaxRetryMs = 60_000;
 
     // A download is polled every second, so a longer gap means that it has been idle.
