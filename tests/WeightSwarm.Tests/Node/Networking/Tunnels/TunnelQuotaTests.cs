@@ -1,0 +1,26 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Networking.Tunnels;
+
+namespace WeightSwarm.Tests.Node.Networking.Tunnels;
+
+public sealed class TunnelQuotaTests
+{
+    [Fact]
+    public void OneNode_CannotTakeEverySlot_AndASlotIsReleasedOnce()
+    {
+        var (greedy, other) = (NodeId.FromPublicKey("greedy"u8), NodeId.FromPublicKey("other"u8));
+        var quota = new TunnelQuota(total: 3, perNode: 2);
+        using var first = quota.TryTake(greedy);
+        using var second = quota.TryTake(greedy);
+        Assert.Null(quota.TryTake(greedy));
+        using var third = quota.TryTake(other);
+        Assert.NotNull(third);
+        Assert.Null(quota.TryTake(other));
+
+        first!.Dispose();
+        first.Dispose();
+
+        Assert.NotNull(quota.TryTake(other));
+        Assert.Null(quota.TryTake(greedy));
+    }
+}
