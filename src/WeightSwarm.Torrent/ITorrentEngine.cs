@@ -66,7 +66,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// </summary>
     Task RecheckAsync(string key, CancellationToken cancellation);
 
-    /// <summary>Reopens the sockets after an address change, if the engine listens on all addresses.</summary>
+    /// <summary>Reopens the sockets after an address change, and renews the port mappings if needed.</summary>
     Task ListenAgainAsync(CancellationToken cancellation);
 
     /// <summary>Sets the engine-wide upload and download limits in bytes per second; 0 is unlimited.</summary>
@@ -127,8 +127,19 @@ public sealed record TorrentEngineOptions
     /// <summary>The listen endpoint. Port 0 picks a free port; :: means all IPv4 and IPv6 addresses.</summary>
     public required IPEndPoint Listen { get; init; }
     /// <summary>
-    /// Enables the DHT, local discovery, UPnP, NAT-PMP and uTP. Must be false on loopback, so that no packet leaves the
-    /// machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote address.
+    /// Restricts all traffic with other machines to one interface. Returns its current state, or null while it is
+    /// down; the engine polls it. <see cref="Listen"/> must then be an IPv4 loopback address: the engine listens on
+    /// that and, with the same port, on the interface. TCP to 127.0.0.0/8 always works.
+    /// </summary>
+    public Func<BoundInterface?>? FindInterface { get; init; }
+    /// <summary>
+    /// The outside port that the owner forwards to the listen port. It overrides the router's mapping in
+    /// <see cref="ITorrentEngine.GetExternalPort"/>, and <see cref="ITorrentEngine.AnnounceAsync"/> announces it.
+    /// </summary>
+    public int? ExternalPort { get; init; }
+    /// <summary>
+    /// Enables the DHT, local discovery, UPnP, NAT-PMP and uTP. Must be false on loopback only, so that no packet
+    /// leaves the machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote address.
     /// </summary>
     public required bool UsesInternet { get; init; }
     /// <summary>

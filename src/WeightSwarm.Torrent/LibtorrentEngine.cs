@@ -18,6 +18,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private static readonly TimeSpan _listenTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NativeTorrentSession _session;
+    private readonly InterfaceBinder? _binder;
+    private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
     private readonly LibtorrentSessionReplies _replies = new();
     private readonly DhtAndPortMappingClient _network;
@@ -28,8 +30,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         _events = Channel.CreateUnbounded<TorrentEvent>(new UnboundedChannelOptions { SingleWriter = true });
-        _session = NativeTorrentSession.Create(
-            LibtorrentSettingsBuilder.FromOptions(options), options.SavedState.Span, plainPeers: !options.UsesInternet);
+        (_session, _binder) = InterfaceBinder.CreateSession(options);
+        _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session);
         _network = new DhtAndPortMappingClient(_session, _replies, options);
         _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _events);
@@ -45,11 +47,11 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public static async Task<LibtorrentEngine> CreateAsync(TorrentEngineOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.UsesInternet && IPAddress.IsLoopback(options.Listen.Address))
+        if (options is { UsesInternet: true, FindInterface: null } && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
                 $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
                 "internet access.");
-        options = options with { Listen = ListenEndpointResolver.ResolveWildcardPort(options.Listen) };
+        options = options with { Listen = ListenEndpointResolver.ResolvePort(options) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
         {
@@ -60,8 +62,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         catch (Exception error) when (error is TorrentEngineException or TimeoutException)
         {
             await engine.DisposeAsync().ConfigureAwait(false);
+            var place = options.FindInterface is null ? $"{options.Listen}" : $"port {options.Listen.Port}";
             throw new TorrentEngineException(
-                $"Cannot listen on {options.Listen} for torrents: {error.Message}. Choose another address or port (0 " +
+                $"Cannot listen on {place} for torrents: {error.Message}. Choose another address or port (0 " +
                 "picks a free port), or stop the program that uses it.", error);
         }
     }
@@ -173,8 +176,11 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }, cancellation);
 
     /// <inheritdoc />
-    public Task ListenAgainAsync(CancellationToken cancellation) =>
-        RunAsync(() => _network.ListenAgain(ListenPort), cancellation);
+    public Task ListenAgainAsync(CancellationToken cancellation) => RunAsync(() =>
+    {
+        _binder?.Update();
+        _network.ListenAgain(ListenPort);
+    }, cancellation);
 
     /// <inheritdoc />
     public Task SetLimitsAsync(
@@ -209,7 +215,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <inheritdoc />
     public Task AnnounceAsync(string key, CancellationToken cancellation) => QueryTorrentAsync<object>(key, torrent =>
     {
-        torrent.Native.Announce();
+        torrent.Native.Announce(_externalPort ?? 0);
         return torrent;
     }, cancellation);
 
@@ -238,7 +244,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
 
     /// <inheritdoc />
     public int? GetExternalPort(int localPort) =>
-        localPort == ListenPort ? _replies.Ports.GetExternalPort(isOther: false)
+        localPort == ListenPort ? _externalPort ?? _replies.Ports.GetExternalPort(isOther: false)
         : localPort == _replies.Ports.OtherPort ? _replies.Ports.GetExternalPort(isOther: true) : null;
 
     /// <inheritdoc />
@@ -248,6 +254,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             return;
         await Task.Run(() =>
         {
+            _binder?.Dispose();
             _session.Pause();
             _reader.Stop();
             _session.Dispose();

@@ -1,6 +1,5 @@
 using System.Net;
 using WeightSwarm.Torrent.Engine;
-using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent;
 
@@ -20,8 +19,9 @@ public static class MagnetMetadataFetcher
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(peers);
-        using var session = NativeTorrentSession.Create(
-            LibtorrentSettingsBuilder.FromOptions(options), default, plainPeers: !options.UsesInternet);
+        var created = InterfaceBinder.CreateSession(options);
+        using var session = created.Session;
+        using var binder = created.Binder;
         var torrent = session.AddMagnet(tag: 1, magnet);
         for (var left = timeout; left > TimeSpan.Zero; left -= _pollInterval)
         {

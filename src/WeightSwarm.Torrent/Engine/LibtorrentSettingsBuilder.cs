@@ -16,7 +16,7 @@ internal static class LibtorrentSettingsBuilder
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
 
-    public static string FromOptions(TorrentEngineOptions options)
+    public static string FromOptions(TorrentEngineOptions options, BoundInterface? bound = null)
     {
         var text = new StringBuilder();
         AddDisk(text, options);
@@ -25,6 +25,7 @@ internal static class LibtorrentSettingsBuilder
         if (options.PrivateDht && !options.UsesInternet)
             AddPrivateDht(text);
         // If a name appears twice, the last line wins.
+        if (options.FindInterface is not null) text.Append(FormatBinding(options, bound));
         text.AppendJoin('\n', options.Settings);
         return text.ToString();
     }
@@ -36,6 +37,23 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "upload_rate_limit", upload);
         Add(text, "download_rate_limit", download);
         return text.ToString();
+    }
+
+    /// <summary>
+    /// Formats the settings of an engine that is bound to an interface, which is null while it is down. The DHT, uTP
+    /// and trackers send from the listen sockets, which libtorrent binds to their interface.
+    /// </summary>
+    public static string FormatBinding(TorrentEngineOptions options, BoundInterface? bound)
+    {
+        var port = options.Listen.Port;
+        // Given an address, libtorrent picks the first interface whose subnet contains it, which may be another one.
+        var outside = bound is null ? []
+            : bound is { OverlapsAnother: true, IsLoopback: false }
+                ? [FormattableString.Invariant($"{bound.Name}:{port}")]
+            : bound.Addresses.Select(address => $"{new IPEndPoint(address, port)}");
+        // The suffix "l" keeps the DHT, port mapping and remote trackers off the loopback socket.
+        return $"listen_interfaces={string.Join(',', outside.Prepend($"{options.Listen}l"))}\n" +
+            FormatDhtBootstrap(bound is null ? "" : GetBootstrapNodes(options));
     }
 
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";

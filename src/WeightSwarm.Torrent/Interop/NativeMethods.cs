@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 3;
+    public const int AbiVersion = 4;
 
     private const string Library = "weightswarm_torrent";
 
@@ -26,6 +26,10 @@ internal static unsafe partial class NativeMethods
     [LibraryImport(Library)]
     public static partial int ws_session_save_state(
         LibtorrentSessionHandle session, NativeBuffer* state, NativeError* error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_session_bind(
+        LibtorrentSessionHandle session, NativeSpan device, NativeSpan loopback, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_session_listen_again(LibtorrentSessionHandle session, NativeError* error);
@@ -115,7 +119,8 @@ internal static unsafe partial class NativeMethods
         LibtorrentSessionHandle session, ulong tag, int piece, int milliseconds, NativeError* error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_announce(LibtorrentSessionHandle session, ulong tag, NativeError* error);
+    public static partial int ws_torrent_announce(
+        LibtorrentSessionHandle session, ulong tag, int port, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_connect(

@@ -109,10 +109,10 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         Check(NativeMethods.ws_torrent_connect(session, tag, &endpoint, &error), &error, $"connect to {peer}");
     }
 
-    public void Announce()
+    public void Announce(int externalPort)
     {
         NativeError error;
-        Check(NativeMethods.ws_torrent_announce(session, tag, &error), &error, "announce a torrent");
+        Check(NativeMethods.ws_torrent_announce(session, tag, externalPort, &error), &error, "announce a torrent");
     }
 
     public NativePeer[] GetPeers()

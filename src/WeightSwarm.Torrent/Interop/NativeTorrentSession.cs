@@ -65,6 +65,24 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         return CopyAndFree(&state);
     }
 
+    /// <summary>
+    /// Sends TCP connections through an interface (empty: nowhere), and those to this machine from a loopback address.
+    /// The first call must precede the first torrent.
+    /// </summary>
+    public void Bind(string device, IPAddress loopback)
+    {
+        var (deviceBytes, loopbackBytes) = (Encoding.UTF8.GetBytes(device), Encoding.UTF8.GetBytes($"{loopback}"));
+        fixed (byte* deviceText = deviceBytes)
+        fixed (byte* loopbackText = loopbackBytes)
+        {
+            NativeError error;
+            var result = NativeMethods.ws_session_bind(
+                _handle, new NativeSpan(deviceText, deviceBytes.Length),
+                new NativeSpan(loopbackText, loopbackBytes.Length), &error);
+            Check(result, &error, $"bind to the interface '{device}'");
+        }
+    }
+
     public void ListenAgain()
     {
         NativeError error;

@@ -29,10 +29,16 @@
 // Never defined: a torrent's userdata is its tag, dressed as a pointer to this.
 struct ws_tag;
 
+namespace ws {
+class binding;
+}
+
 struct ws_session {
     std::shared_ptr<ws::cut_folders> cut_folders = std::make_shared<ws::cut_folders>();
     std::shared_ptr<ws::span_layouts> span_layouts = std::make_shared<ws::span_layouts>();
     std::unique_ptr<lt::session> session;
+    // Null unless ws_session_bind was called.
+    std::shared_ptr<ws::binding> binding;
 
     // Guards torrents and removing.
     std::mutex torrents_mutex;

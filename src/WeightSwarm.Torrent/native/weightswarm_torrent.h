@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 3
+#define WS_ABI_VERSION 4
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -176,6 +176,9 @@ WS_API int32_t ws_session_save_state(ws_session* session, ws_buffer* out, ws_err
 WS_API int32_t ws_session_listen_port(ws_session* session, ws_error* error) WS_NOEXCEPT;
 /* Opens sockets on the addresses that this machine has now, and closes those on others. */
 WS_API int32_t ws_session_listen_again(ws_session* session, ws_error* error) WS_NOEXCEPT;
+/* Sends TCP connections through device (an interface name or an address; empty: nowhere), and those to 127.0.0.0/8
+ * from the address loopback. The first call must precede the first torrent. Not for concurrent use. */
+WS_API int32_t ws_session_bind(ws_session* session, ws_span device, ws_span loopback, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_pause(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_resume(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API void ws_session_destroy(ws_session* session) WS_NOEXCEPT;
@@ -223,7 +226,8 @@ WS_API int32_t ws_torrent_deadline(ws_session* session, uint64_t tag, int32_t pi
 WS_API int32_t ws_torrent_connect(ws_session* session, uint64_t tag, const ws_endpoint* peer,
     ws_error* error) WS_NOEXCEPT;
 /* Announces the torrent in the DHT, and connects to the peers that are named there. */
-WS_API int32_t ws_torrent_announce(ws_session* session, uint64_t tag, ws_error* error) WS_NOEXCEPT;
+/* A port above 0 is announced in addition to the one on which the session listens. */
+WS_API int32_t ws_torrent_announce(ws_session* session, uint64_t tag, int32_t port, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_peers(ws_session* session, uint64_t tag, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_limits(ws_session* session, uint64_t tag, int32_t upload, int32_t download,
     ws_error* error) WS_NOEXCEPT;
