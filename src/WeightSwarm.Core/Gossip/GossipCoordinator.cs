@@ -103,6 +103,16 @@ internal sealed class GossipCoordinator
         Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
     }
 
+    /// <inheritdoc cref="PeerDialler.DialNow"/>
+    public void DialNow(IPEndPoint address, Instant now) => _dialler.DialNow(address, now);
+
+    /// <summary>Closes all streams, which used the previous interface, and lets every address be dialled.</summary>
+    public void OnInterfaceChanged()
+    {
+        foreach (var session in _sessions.All) Drop(session, "the network interface changed");
+        Addresses.ResetBackoff();
+    }
+
     public void OnClosed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;
@@ -210,6 +220,10 @@ internal sealed class GossipCoordinator
     {
         if (input.Peer == _dependencies.Self) return "this is my own address";
         if (Admission.GetRejectionReason(input.Peer, input.Remote.Address, now) is { } reason) return reason;
+        // With two handshakes in progress, each side could keep a different stream and close the other.
+        if (input.Outbound && _sessions.All.Any(
+            s => s.Peer == input.Peer && s is { Outbound: true, IsEstablished: false, IsRelayed: false }))
+            return "another address of the same node responded first";
         if (input.Outbound || Admission.HasCapacityFor(input.Peer)) return null;
         if (Admission.SelectForEviction() is not { } evicted) return "too many streams";
         Drop(evicted, "evicted in favour of another stream");
@@ -299,7 +313,7 @@ internal sealed class GossipCoordinator
         if (!session.IsRelayed)
         {
             if (hello.ObservedIp.Length is 4 or 16)
-                Reachability.OnAddressObserved(new IPAddress(hello.ObservedIp.Span));
+                Reachability.OnAddressObserved(session, new IPAddress(hello.ObservedIp.Span));
             Reachability.OnHandshakeCompleted(session, hello);
         }
         _overlay.RequestIfWanted(session, now);

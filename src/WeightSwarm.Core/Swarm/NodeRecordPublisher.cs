@@ -1,9 +1,5 @@
-using System.Net;
-using System.Net.Sockets;
-using Google.Protobuf;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Gossip.Dialling;
 using WeightSwarm.Core.Gossip.Publishing;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -12,14 +8,13 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
-    GossipRecordSet records, OwnRecordPublisher publisher, InboundReachabilityTracker reachability,
+    GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints,
     OwnCatalogueShardSubscriptions subscriptions, ClonedNodeDetector clones)
 {
     private NodeSelfDescription? _self;
     private long _freeBytes, _donatedBytes;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
-    private (AddressFamilyReachability IPv4, AddressFamilyReachability IPv6) _paths;
     private bool _isPrivate;
     // The last published body, or null if it must be republished.
     private V1.Node? _published;
@@ -85,8 +80,7 @@ internal sealed class NodeRecordPublisher(
 
     private V1.Node GetBody(NodeSelfDescription self)
     {
-        var paths = (reachability.IPv4, reachability.IPv6);
-        if (_paths != paths) (_paths, _body) = (paths, null);
+        if (endpoints.TakeChange(self)) _body = null;
         var isPrivate = records.Charter?.Policy.IsPrivate == true;
         if (_isPrivate != isPrivate) (_isPrivate, _body) = (isPrivate, null);
         return _body ??= BuildBody(self);
@@ -101,6 +95,7 @@ internal sealed class NodeRecordPublisher(
             FreeBytes = (ulong)SizeQuantiser.Quantise(_freeBytes),
             Operator = self.Operator,
             Site = self.Site,
+            HostName = self.HostName,
             Asn = self.Asn,
             Country = self.Country,
             Draining = self.Draining,
@@ -112,30 +107,7 @@ internal sealed class NodeRecordPublisher(
         };
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(self.Declines.Select(DeclineRuleCodec.Encode));
-        node.Endpoints.AddRange(self.Endpoints.Select(ToEndpoint).OfType<V1.Endpoint>());
-        // A monitor must be dialable by every node, and not every node has IPv6.
-        if (HasIPv4(self))
-            foreach (var endpoint in node.Endpoints.Where(e => e.Ip.Length == 16))
-                (endpoint.GossipPort, endpoint.Ipv6GossipPort) = (0, endpoint.GossipPort);
+        node.Endpoints.AddRange(endpoints.Select(self));
         return node;
-    }
-
-    /// <summary>Whether this node has IPv4. Assumed true unless peers have seen it over IPv6 only.</summary>
-    private bool HasIPv4(NodeSelfDescription self) =>
-        self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
-        (reachability.IPv4.ObservedAddress is not null || reachability.IPv6.ObservedAddress is null);
-
-    private V1.Endpoint? ToEndpoint((IPAddress Ip, int GossipPort, int TorrentPort) own)
-    {
-        var path = reachability.GetForFamily(own.Ip);
-        // A node that listens on all addresses learns its visible address from its peers.
-        var seen = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any) ? path.ObservedAddress : own.Ip;
-        return seen is null ? null : new V1.Endpoint
-        {
-            Ip = ByteString.CopyFrom(seen.GetAddressBytes()),
-            // Port 0 tells other nodes not to dial a node behind NAT or choose it as a monitor.
-            GossipPort = path.IsBehindNat ? 0 : (uint)own.GossipPort,
-            TorrentPort = (uint)own.TorrentPort,
-        };
     }
 }

@@ -53,7 +53,8 @@ internal sealed class SwarmComponents
         Timed = new TimedHashChallenger(Self, Outbox, dependencies.Secret);
         Progress = new FetchProgressChallenger(Outbox, Views, dependencies.Secret);
 
-        Node = new NodeRecordPublisher(Records, Publisher, Gossip.Reachability, subscriptions, Clones);
+        var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
+        Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
         Leases = new RecordLeaseRenewer(Self, Records, Publisher, Node, Replication, Clones, Trust);
         Buckets = new CatalogueShardSubscriptionManager(
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);

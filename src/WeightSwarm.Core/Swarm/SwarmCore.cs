@@ -70,9 +70,8 @@ public sealed class SwarmCore
             case CoreInput.DialFailed failed: gossip.Addresses.OnDialFailed(failed.Address, now); break;
             case CoreInput.DialBackEnded dialBack: gossip.Reachability.OnDialBackEnded(dialBack); break;
             case CoreInput.AddressesDiscovered found: gossip.Addresses.AddDiscovered(found.Addresses, now); break;
-            case CoreInput.Bootstrap bootstrap:
-                foreach (var address in bootstrap.Addresses) gossip.Addresses.AddInvited(address, now);
-                break;
+            case CoreInput.Bootstrap bootstrap: AddBootstrapAddresses(bootstrap, now); break;
+            case CoreInput.InterfaceChanged: gossip.OnInterfaceChanged(); break;
 
             case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
@@ -161,6 +160,16 @@ public sealed class SwarmCore
         _parts.Gossip.Handshake.Version = self.Version;
         (_parts.Replication.Draining, _parts.Replication.Declines) =
             (self.Draining, new ModelDeclineRuleSet(self.Declines));
+    }
+
+    private void AddBootstrapAddresses(CoreInput.Bootstrap bootstrap, Instant now)
+    {
+        foreach (var address in bootstrap.Replaced) _parts.Gossip.Addresses.ForgetIfFailing(address);
+        foreach (var address in bootstrap.Addresses)
+        {
+            _parts.Gossip.Addresses.AddInvited(address, now);
+            if (bootstrap.DialNow) _parts.Gossip.DialNow(address, now);
+        }
     }
 
     private void RestoreEarlierRun(SavedPeerState run, Instant now)
@@ -264,6 +273,8 @@ public sealed class SwarmCore
 
     /// <summary>Peers with an open stream.</summary>
     public IEnumerable<ConnectedPeerInfo> Peers => _parts.Gossip.Peers;
+    /// <summary>Whether a dial of the address, or its handshake, is in progress.</summary>
+    public bool IsDialling(IPEndPoint address) => _parts.Gossip.Addresses.Find(address) is { Dialling: true };
     /// <summary>Number of open streams, including those still in the handshake.</summary>
     public int SessionCount => _parts.Gossip.SessionCount;
     /// <summary>Whether this node is behind NAT: peers have tried to dial it and none succeeded.</summary>

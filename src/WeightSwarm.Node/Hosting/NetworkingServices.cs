@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -16,12 +17,16 @@ internal static class NetworkingServices
 {
     public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
         .AddPauseSources(options)
+        .AddSingleton<IPauseSource, InterfacePauseSource>()
+        .AddSingleton<BoundConnector>()
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(
             s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmCoreWorkQueue>(), ModelCatalogueStatus.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
+        .AddSingleton<InviteBuilder>()
+        .AddSingleton<JoinProbe>()
         .AddSingleton<PeerMetadataServer>()
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
@@ -39,6 +44,7 @@ internal static class NetworkingServices
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services
         .AddSingleton<RelayStatistics>()
+        .AddSingleton<RelayPolicy>()
         .AddSingleton<TunnelTransport>()
         .AddSingleton<TunnelRendezvous>()
         .AddSingleton<TunnelAcceptor>()

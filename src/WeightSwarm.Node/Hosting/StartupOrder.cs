@@ -50,6 +50,7 @@ internal static class StartupOrder
             .AddHosted<LegacyProposalImporter>()
             .AddHosted<SwarmEventLoop>()
             .AddHosted<NetworkMembershipService>()
+            .AddHosted<HostNameResolver>()
             .AddHosted<DhtPeerDiscovery>()
             .AddHosted<PortMapper>()
             .AddHosted<RelayLoop>()

@@ -49,20 +49,27 @@ internal static class DaemonCommand
 
     private static DaemonOptions ToDaemonOptions(NodeSettings settings, string stateFolder)
     {
-        var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<IPAddress>(SettingTable.Listen) : null;
+        var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<object>(SettingTable.Listen) : null;
         return new DaemonOptions
         {
             StateFolder = stateFolder,
-            Listen = listen ?? IPAddress.Any,
+            Listen = listen as IPAddress ?? IPAddress.Any,
+            ListenInterface = listen as string ?? "",
             OnlyIPv4 = listen?.Equals(IPAddress.Any) == true,
             GossipPort = settings.Get<int>(SettingTable.GossipPort),
             TorrentPort = settings.Get<int>(SettingTable.TorrentPort),
             HttpPort = settings.Get<int>(SettingTable.HttpPort),
-            LanPort = settings.IsSet(SettingTable.LanPort) ? settings.Get<int>(SettingTable.LanPort) : null,
+            LanPort = GetOptionalPort(settings, SettingTable.LanPort),
+            AnnouncedHost = settings.GetAll<string>(SettingTable.AnnounceHost).FirstOrDefault(""),
+            AnnouncedGossipPort = GetOptionalPort(settings, SettingTable.AnnounceGossipPort),
+            AnnouncedTorrentPort = GetOptionalPort(settings, SettingTable.AnnounceTorrentPort),
             LocalOrigins = settings.Get<bool>(SettingTable.LocalOrigins),
             DhtNodes = settings.GetAll<string>(SettingTable.DhtNodes) is { IsEmpty: false } nodes ? [.. nodes] : [],
         };
     }
+
+    private static int? GetOptionalPort(NodeSettings settings, Setting setting) =>
+        settings.IsSet(setting) ? settings.Get<int>(setting) : null;
 
     private static CliException CreateSettingsError(IReadOnlyList<SettingError> faults)
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -18,10 +19,25 @@ internal static class InviteCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
-        session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Unwrapped(reply.Invite));
+        session.Print("invite", json => WriteFields(json, reply), text => text.Unwrapped(reply.Invite));
+        if (reply.Warning.Length > 0) session.PrintHint(reply.Warning);
+        if (reply.At.Length > 0 && !session.Json)
+        {
+            session.PrintMessage("An invite cannot contain a host name. To use it, join with:");
+            session.Terminal.CreateErrorOutput()
+                .Unwrapped($"  weightswarm network join {reply.Invite} --at {reply.At}");
+        }
         if (reply.Secret && session.Terminal.ErrorIsTerminal)
             session.PrintHint(
                 "Keep this invite secret: anyone who has it can join the network and download every model");
         return ExitCode.Ok;
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, InviteReply reply)
+    {
+        json.WriteString("invite", reply.Invite);
+        json.WriteStrings("addresses", reply.Addresses);
+        json.WriteOptional("at", reply.At);
+        json.WriteOptional("warning", reply.Warning);
     }
 }

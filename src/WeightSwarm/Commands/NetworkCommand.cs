@@ -9,13 +9,13 @@ namespace WeightSwarm.Cli.Commands;
 internal static class NetworkCommand
 {
     private static readonly TimeSpan _charterTimeout = TimeSpan.FromSeconds(10), _peerTimeout = TimeSpan.FromSeconds(3),
-        _pollInterval = TimeSpan.FromMilliseconds(200);
+        _dhtTimeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(200);
 
     internal sealed record CreateOptions(
         string Name, uint Copies, string Timings, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
         bool Yes);
 
-    internal sealed record JoinOptions(string Invite, bool Yes, OfferSelection? Offer);
+    internal sealed record JoinOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
 
     internal sealed record ShowOptions;
 
@@ -57,7 +57,7 @@ internal static class NetworkCommand
     public static async Task<ExitCode> JoinAsync(JoinOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer };
+        var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer, At = { options.At } };
         NetworkReply reply;
         LeavePreview? left = null;
         session.BeginChange("weightswarm network");
@@ -107,13 +107,17 @@ internal static class NetworkCommand
     {
         session.AfterInterrupt = "the daemon is still joining; 'weightswarm network' shows the status";
         var clock = session.Terminal.Clock;
-        var started = clock.GetTimestamp();
-        while (clock.GetElapsedTime(started) < (reply.Network.CharterKnown ? _peerTimeout : _charterTimeout)
+        var (started, outcome, hadCharter) = (clock.GetTimestamp(), reply.Join, reply.Network.CharterKnown);
+        var charterTimeout = outcome is { Reached: false } ? _dhtTimeout : _charterTimeout;
+        while (clock.GetElapsedTime(started) < (reply.Network.CharterKnown ? _peerTimeout : charterTimeout)
             && !(reply.Network.CharterKnown && reply.Notes.Count > 0))
         {
             await Task.Delay(_pollInterval, clock, session.Cancellation);
             reply = await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary());
         }
+        // Only a member can have sent the rules.
+        reply.Join = outcome is { Reached: false } && !hadCharter && reply.Network.CharterKnown
+            ? new JoinOutcome { Reached = true, Tried = { outcome.Tried } } : outcome;
         return reply;
     }
 
@@ -201,14 +205,21 @@ internal static class NetworkCommand
             Description = "Offer this local model to the new network; may be repeated",
             HelpName = "MODEL",
         };
+        var at = new Option<string[]>("--at")
+        {
+            Description = "Also look for a member at this address or DNS name (default port: 6890); it is stored, " +
+            "and may be repeated",
+            HelpName = "HOST:PORT",
+        };
         var (all, includePrivate) = NetworkOfferCommand.CreateAllOptions("--offer-all");
         var command = new Command("join", "Join a network using an invite; this node keeps all its files")
         {
-            invite, yes, offer, all, includePrivate,
+            invite, at, yes, offer, all, includePrivate,
         };
         commandLine.Bind(command, parsed => new JoinOptions(
             string.Join(' ', parsed.GetRequiredValue(invite)), parsed.GetValue(yes),
-            NetworkOfferCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate)), JoinAsync);
+            NetworkOfferCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate),
+            parsed.GetValue(at) ?? []), JoinAsync);
         return command;
     }
 
@@ -225,12 +236,14 @@ internal static class NetworkCommand
             json =>
             {
                 NetworkReport.WriteFields(json, reply.Network);
+                if (reply.Join is { } outcome) NetworkReport.WriteJoinFields(json, outcome);
                 if (left is not null) NetworkReport.WriteLeft(json, left);
             },
             text =>
             {
                 NetworkReport.WriteText(text, reply.Network);
-                text.Notes(reply.Notes);
+                if (reply.Join is { } outcome) text.Fact("Members", outcome.Reached ? "connected" : "none reached");
+                text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
             });
         if (left is null || session.Json) return ExitCode.Ok;
         session.PrintMessage("To return to the previous network:");

@@ -27,6 +27,14 @@ internal static class NetworkReport
         writer.WriteEndObject();
     }
 
+    /// <summary>Writes whether <c>network join</c> reached a member, and the addresses that it tried.</summary>
+    public static void WriteJoinFields(Utf8JsonWriter writer, JoinOutcome outcome)
+    {
+        writer.WriteBoolean("reached", outcome.Reached);
+        writer.WriteStrings("tried", outcome.Tried);
+        writer.WriteStrings("advice", outcome.Advice);
+    }
+
     /// <summary>Writes the <c>left</c> object, which describes the network that was just left.</summary>
     public static void WriteLeft(Utf8JsonWriter writer, LeavePreview left)
     {

@@ -11,6 +11,9 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// </summary>
 public readonly record struct IpAddressPrefix(bool IsV6, ulong Prefix) : IComparable<IpAddressPrefix>
 {
+    /// <summary>Whether an address is neither loopback, private nor link-local.</summary>
+    public static bool IsPublic(IPAddress address) => GetHost(address) is not null;
+
     /// <summary>Returns the host prefix (IPv4 /32 or IPv6 /64) of an address; null if it is not public.</summary>
     public static IpAddressPrefix? GetHost(IPAddress address) => FromMask(address, ulong.MaxValue, ulong.MaxValue);
 

@@ -158,13 +158,22 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         IsDialable = NodeRecordAddresses.GetGossip(node).Any(),
         UsesRelays = node.UsesRelays,
         IsRelay = node.OffersRelay && NodeRecordAddresses.GetGossip(node).Any(),
-        Subnets = [.. node.Endpoints.Select(e => FormatSubnet(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
+        Subnets = [.. GetLocation(node).Select(e => FormatSubnet(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
         Draining = node.Draining,
         AcceptsNothingNew = node.AcceptsNothingNew,
         Buckets = [.. node.Buckets.Select(b => (int)b)],
         Declines = DeclineRuleCodec.Decode(node),
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
     };
+
+    /// <summary>
+    /// Returns the endpoints that show where a node is: the public ones if it has any, because unrelated homes use the
+    /// same private addresses.
+    /// </summary>
+    private static IEnumerable<V1.Endpoint> GetLocation(V1.Node node) =>
+        node.Endpoints.Any(IsPublic) ? node.Endpoints.Where(IsPublic) : node.Endpoints;
+
+    private static bool IsPublic(V1.Endpoint endpoint) => IpAddressPrefix.IsPublic(new IPAddress(endpoint.Ip.Span));
 
     /// <summary>The /24 of an IPv4 address or the /48 of an IPv6 one, as text.</summary>
     internal static string FormatSubnet(ReadOnlySpan<byte> ip)

@@ -24,7 +24,18 @@ internal readonly record struct AddressFamilyReachability(IPAddress? ObservedAdd
 /// </summary>
 internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutputCollector outbox)
 {
+    private const int MaxLanAddresses = 16;
+
     private long _portSinceMs = long.MinValue;
+
+    /// <summary>The private addresses at which peers on a LAN or overlay have seen this node, oldest first.</summary>
+    public ImmutableArray<IPAddress> LanAddresses { get; private set; } = [];
+
+    /// <summary>
+    /// The private address last reported by a peer that was dialled at a public one; null if none. A peer behind a
+    /// userland proxy, as in some container setups, reports the proxy's address to every node.
+    /// </summary>
+    public IPAddress? ProxyAddress { get; private set; }
 
     public AddressFamilyReachability IPv4 { get; private set; }
 
@@ -36,8 +47,18 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     public AddressFamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
 
     /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
-    public void OnAddressObserved(IPAddress address)
+    public void OnAddressObserved(Session session, IPAddress address)
     {
+        if (!IpAddressPrefix.IsPublic(address))
+        {
+            if (session.Outbound && IpAddressPrefix.IsPublic(session.Remote.Address))
+            {
+                ProxyAddress = address;
+                return;
+            }
+            if (!LanAddresses.Contains(address))
+                LanAddresses = [.. LanAddresses.TakeLast(MaxLanAddresses - 1), address];
+        }
         if (!IsOnLan(address) && !address.Equals(GetForFamily(address).ObservedAddress))
             Set(address, new AddressFamilyReachability(address, false, false));
     }
@@ -84,8 +105,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     /// show whether the node is reachable from the internet.
     /// </summary>
     private bool IsOnLan(IPAddress address) =>
-        GetForFamily(address).ObservedAddress is { } seen && IpAddressPrefix.GetHost(seen) is not null
-        && IpAddressPrefix.GetHost(address) is null;
+        GetForFamily(address).ObservedAddress is { } seen && IpAddressPrefix.IsPublic(seen)
+        && !IpAddressPrefix.IsPublic(address);
 
     private static bool IsIPv6(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 }

@@ -44,4 +44,6 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
 
     /// <summary>Whether the address is unconfirmed and has failed repeatedly.</summary>
     public bool IsBogus => Unconfirmed && Failures >= MaxUnconfirmedFailures;
+
+    public void ResetBackoff() => (Failures, NotBeforeMs) = (0, long.MinValue);
 }

@@ -104,6 +104,17 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) Forget(address);
     }
 
+    /// <summary>Forgets a host name's former address, unless it still works or a record listed it.</summary>
+    public void ForgetIfFailing(IPEndPoint endPoint)
+    {
+        if (Find(endPoint) is { Invited: true, Failures: > 0 } address) Forget(address);
+    }
+
+    public void ResetBackoff()
+    {
+        foreach (var address in All) address.ResetBackoff();
+    }
+
     public void Dial(PeerAddress address)
     {
         SetDialling(address, true);
@@ -168,7 +179,7 @@ internal sealed class PeerAddressDirectory(
         return peer;
     }
 
-    private PeerAddress? Find(IPEndPoint endPoint) => _all.GetValueOrDefault(endPoint.ToString());
+    public PeerAddress? Find(IPEndPoint endPoint) => _all.GetValueOrDefault(endPoint.ToString());
 
     private void Remember(IPEndPoint endPoint, NodeId? peer, bool invited, IPAddress? source, Instant now)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
@@ -41,6 +42,14 @@ internal sealed class PeerDialler(
         if (known.Any(a => a.Dialling) || known.FirstOrDefault(a => MayDial(a, now)) is not { } address) return false;
         addresses.Dial(address);
         return true;
+    }
+
+    /// <summary>Dials a known address despite its backoff and busy slots, unless its node is connected.</summary>
+    public void DialNow(IPEndPoint endPoint, Instant now)
+    {
+        if (addresses.Find(endPoint) is not { } address) return;
+        address.ResetBackoff();
+        if (IsEligible(address, now)) addresses.Dial(address);
     }
 
     /// <summary>Returns the monotonic time of the next possible dial.</summary>

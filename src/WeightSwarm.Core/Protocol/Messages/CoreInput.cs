@@ -54,7 +54,17 @@ public abstract record CoreInput
     public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
-    public sealed record Bootstrap(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
+    public sealed record Bootstrap(IReadOnlyList<IPEndPoint> Addresses) : CoreInput
+    {
+        /// <summary>Whether to dial the addresses immediately, even if earlier dials failed.</summary>
+        public bool DialNow { get; init; }
+
+        /// <summary>The former addresses of the same host name, which are forgotten if they do not respond.</summary>
+        public IReadOnlyList<IPEndPoint> Replaced { get; init; } = [];
+    }
+
+    /// <summary>The interface that carries all traffic has gone down, come up or changed its addresses.</summary>
+    public sealed record InterfaceChanged : CoreInput;
 
     /// <summary>
     /// Untrusted peer addresses from the DHT. Of those that have never responded, at most 32 are kept, and each is

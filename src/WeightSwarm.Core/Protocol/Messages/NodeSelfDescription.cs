@@ -28,6 +28,15 @@ public sealed record NodeSelfDescription(
     /// </summary>
     public System.Collections.Immutable.ImmutableArray<ModelDeclineRule> Declines { get; init; } = [];
 
+    /// <summary>The machine's private addresses, with the ports on which the node listens there.</summary>
+    public ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> LanEndpoints { get; init; } = [];
+
+    /// <summary>The addresses in <see cref="Endpoints"/> that the owner configured as the announced host.</summary>
+    public ImmutableArray<IPAddress> AnnouncedAddresses { get; init; } = [];
+
+    /// <summary>The announced DNS name and gossip port as HOST:PORT; empty if there is no such name.</summary>
+    public string HostName { get; init; } = "";
+
     /// <summary>The node's autonomous system number; 0 if unspecified.</summary>
     public uint Asn { get; init; }
 

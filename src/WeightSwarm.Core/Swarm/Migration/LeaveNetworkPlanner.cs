@@ -52,6 +52,7 @@ public static class LeaveNetworkPlanner
         var node = RecordBodyCodec.ReadNode(record).Clone();
         (node.Draining, node.DonatedBytes, node.FreeBytes) = (true, 0, 0);
         node.Endpoints.Clear();
+        node.HostName = "";
         return node;
     }
 

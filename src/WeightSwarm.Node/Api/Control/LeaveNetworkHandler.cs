@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
     NetworkMembershipService network, NetworkMembershipManager membership, SwarmCoreWorkQueue inbox, NodeStore store,
-    DownloadJobManager jobs)
+    InviteBuilder invites, DownloadJobManager jobs)
 {
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
     {
@@ -36,7 +36,7 @@ internal sealed class LeaveNetworkHandler(
             CaughtUp = core.HasReconciled || isFounder && !KnowsOthers(core),
             Private = core.Charter?.Policy.IsPrivate ?? false,
         }, cancellation);
-        preview.Invite = (await network.CreateInviteAsync(cancellation)).ToString();
+        preview.Invite = (await invites.CreateAsync(cancellation)).Invite.ToString();
         preview.Warnings.AddRange(GetLocalWarnings());
         return preview;
     }

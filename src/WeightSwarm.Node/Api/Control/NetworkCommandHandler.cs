@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
 internal sealed class NetworkCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
-    NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers)
+    NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers,
+    InviteBuilder invites, JoinProbe probe)
 {
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
@@ -26,9 +27,13 @@ internal sealed class NetworkCommandHandler(
 
     public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
     {
-        var changed = await membership.JoinAsync(request.Invite, request.LeaveCurrent, request.Offer, cancellation);
+        var (changed, targets) = await membership.JoinAsync(
+            request.Invite, request.At, request.LeaveCurrent, request.Offer, cancellation);
+        var outcome = await probe.RunAsync(targets, cancellation);
         if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
-        return await GetEnteredReplyAsync(cancellation);
+        var reply = await GetEnteredReplyAsync(cancellation);
+        reply.Join = outcome;
+        return reply;
     }
 
     public async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
@@ -77,11 +82,18 @@ internal sealed class NetworkCommandHandler(
     public Task<NetworkReply> ShowNetworkAsync(ShowNetworkRequest request, CancellationToken cancellation) =>
         BuildReplyAsync(cancellation);
 
-    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation) => new()
+    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation)
     {
-        Invite = (await network.CreateInviteAsync(cancellation)).ToString(),
-        Secret = await inbox.IsPrivateAsync(cancellation),
-    };
+        var (invite, at, warning) = await invites.CreateAsync(cancellation);
+        return new InviteReply
+        {
+            Invite = invite.ToString(),
+            Secret = await inbox.IsPrivateAsync(cancellation),
+            Addresses = { invite.Addresses.Select(address => address.ToString()) },
+            At = at?.ToString() ?? "",
+            Warning = warning,
+        };
+    }
 
     private static Policy Apply(CreateNetworkRequest request, Policy defaults)
     {

@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -27,6 +29,10 @@ internal sealed partial class LanHttpServer(
         kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.HttpConnections;
         kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
     }
+
+    // Only local clients are served, and containers on this machine reach the address through another interface.
+    protected override void AddServices(IServiceCollection services) => services
+        .AddSingleton<IConnectionListenerFactory>(new InterfaceListenerFactory(options, restrictsReplies: false));
 
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 

@@ -7,7 +7,11 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Repository">An http or https URL without user information or a query.</param>
 /// <param name="Token">A bearer token for the server, or empty.</param>
 /// <param name="Addresses">The resolved addresses of the host. Git connects only to these.</param>
-internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses);
+internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses)
+{
+    /// <summary>Opens git's connections if the daemon is bound to an interface; null lets git connect.</summary>
+    public BoundConnector? Connector { get; init; }
+}
 
 /// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
 internal sealed class GitCommitFetcher(Clock clock)
@@ -31,12 +35,14 @@ internal sealed class GitCommitFetcher(Clock clock)
         CancellationToken cancellation)
     {
         using var repository = new ScratchGitRepository(folder, clock.Time);
+        await using var proxy = remote.Connector is { } connector ? new GitSocksProxy(remote, connector) : null;
         await repository.RunAsync(
             [
                 "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",
                 "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
             ],
-            GetSettings(remote, stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes, cancellation);
+            GetSettings(remote, proxy?.Url ?? "", stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes,
+            cancellation);
         // Hugging Face serves a symbolic link as the blob that git stores for it.
         return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
     }
@@ -61,11 +67,12 @@ internal sealed class GitCommitFetcher(Clock clock)
             bytes, paths, id => objects.Read("tree", id), id => followsLinks ? objects.Read("blob", id) : null);
     }
 
-    private static IEnumerable<(string Name, string Value)> GetSettings(GitRemote remote, TimeSpan stallTimeout)
+    private static IEnumerable<(string Name, string Value)> GetSettings(
+        GitRemote remote, string proxy, TimeSpan stallTimeout)
     {
         var url = remote.Repository;
         yield return ("protocol.version", "2");
-        yield return ("http.proxy", "");
+        yield return ("http.proxy", proxy);
         // A redirect would leak the token to another host.
         yield return ("http.followRedirects", "false");
         yield return ("http.lowSpeedLimit", "1");

@@ -247,9 +247,8 @@ internal sealed class ModelRestorer(
         var (underReplicated, held) = await inbox.QueryAsync(core => (
             ModelSourcePeerFinder.GetScarceSlices(core, model),
             core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
-        var own = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
         return new RestoreDownloadSources(
-            [new IPEndPoint(own, engine.Engine.ListenPort)],
+            [new IPEndPoint(options.LocalAddress, engine.Engine.ListenPort)],
             selection.GetSlices().Any(slice => underReplicated.Contains(slice) && !held.Contains(slice)));
     }
 

@@ -50,7 +50,7 @@ internal sealed class GossipFrameRouter(
         // A relayed stream has no address. The caller's record is unverified, so it must not point into this LAN.
         List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await inbox.QueryAsync(
             core => PeerAddresses.GetTorrentAddresses(core, stream.Peer).Select(endpoint => endpoint.Address)
-                .Where(address => IpAddressPrefix.GetHost(address) is not null).ToList(),
+                .Where(IpAddressPrefix.IsPublic).ToList(),
             CancellationToken.None);
         foreach (var address in addresses)
             fetches.Post(new ReplicaWorkQueue.PeerCalled(model, new IPEndPoint(address, (int)call.Port)));

@@ -37,7 +37,10 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
             try
             {
                 var addresses = await HuggingFaceClient.ResolveAddressesAsync(hub, options, cancellation);
-                var remote = new GitRemote(hub.GetGitUrl(model), token, addresses);
+                var remote = new GitRemote(hub.GetGitUrl(model), token, addresses)
+                {
+                    Connector = options.IsBound ? new BoundConnector(options) : null,
+                };
                 return await _source.FetchAsync(
                     remote, commit, paths, folder,
                     TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs)),

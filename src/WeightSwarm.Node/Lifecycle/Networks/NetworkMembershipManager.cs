@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// </summary>
 internal sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state,
-    ReplicaWorkQueue replica, DownloadJobManager jobs, ReplicaTable table, Clock clock)
+    ReplicaWorkQueue replica, DownloadJobManager jobs, ReplicaTable table, HostNameResolver names, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -48,25 +48,27 @@ internal sealed class NetworkMembershipManager(
     }
 
     /// <summary>
-    /// Joins the network named in an invite. An invite to the current network only adds its peer addresses. Returns
-    /// whether the network changed; if not, <paramref name="offer"/> (the models to submit) is ignored.
+    /// Joins the network named in an invite, and stores its addresses and those in <paramref name="at"/> (HOST:PORT or
+    /// HOST). For the current network it only adds the addresses. Returns whether the network changed; if not,
+    /// <paramref name="offer"/> (the models to submit) is ignored.
     /// </summary>
-    public async Task<bool> JoinAsync(
-        string text, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
+    public async Task<(bool Changed, JoinTargets Targets)> JoinAsync(
+        string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
         var invite = NetworkInvite.Parse(text, out var problem) ?? throw ControlException.Usage("bad-invite", problem);
+        var hosts = ParseHosts(at);
+        var targets = new JoinTargets(
+            invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
+            [.. hosts.Where(host => host.EndPoint is null)]);
         using var membership = await network.LockAsync(cancellation);
-        var peers = invite.Addresses.Select(address => new InviteBootstrapPeer(address, null)).ToList();
-        if (network.Network == invite.Network)
-        {
-            store.Membership.Join(invite.Network, default, peers);
-            inbox.Post(new CoreInput.Bootstrap([.. invite.Addresses]));
-            return false;
-        }
-        if (!leaveCurrent && network.Network is { } current)
+        var peers = targets.Addresses.Select(address => new InviteBootstrapPeer(address, null)).ToList();
+        var changed = network.Network != invite.Network;
+        if (changed && !leaveCurrent && network.Network is { } current)
             throw CreateHasNetworkError(current, "add --yes to leave it and join the other one (all files are kept)");
-        await SwitchAsync(new NetworkMembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
-        return true;
+        if (!changed) store.Membership.Join(invite.Network, default, peers);
+        else await SwitchAsync(new NetworkMembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
+        names.Remember(invite.Network, targets.Names);
+        return (changed, targets);
     }
 
     public async Task LeaveAsync(CancellationToken cancellation)
@@ -100,6 +102,19 @@ internal sealed class NetworkMembershipManager(
         {
             inbox.Post(new CoreInput.StartupLoadCompleted());
         }
+    }
+
+    private static List<HostAndPort> ParseHosts(IReadOnlyList<string> texts)
+    {
+        if (texts.Count > HostNameResolver.MaxNames)
+            throw ControlException.Usage(
+                "bad-address", $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
+        return [.. texts.Select(text => HostAndPort.Parse(text)
+            ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
+            ?? throw ControlException.Usage(
+                "bad-address",
+                $"--at '{text}' is not a member's address: write HOST:PORT with a port from 1 to 65535, such as " +
+                "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
     }
 
     private static (Policy Policy, IReadOnlyList<RecordDraft> Entries) CopyNetwork(SwarmCore core)

@@ -22,6 +22,7 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         PooledConnectionLifetime = TimeSpan.Zero,
         MaxResponseHeadersLength = 32,
         MaxResponseDrainSize = 0,
+        ConnectCallback = new BoundConnector(options).ConnectHttpAsync,
     });
 
     /// <summary>Returns null if this daemon may call the address; otherwise the reason.</summary>

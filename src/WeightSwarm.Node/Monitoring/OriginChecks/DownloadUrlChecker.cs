@@ -29,7 +29,7 @@ internal sealed class DownloadUrlChecker(DownloadOriginTracker origins, Clock cl
     private async Task<DownloadOriginError?> FetchAsync(
         Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
     {
-        using var client = new OriginHttpClient(() => origins.Rule);
+        using var client = new OriginHttpClient(() => origins.Rule, origins.Connector);
         var (response, error) = await new OriginRangeDownloader(client, clock).OpenAsync(
             new DownloadOriginFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
             new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);

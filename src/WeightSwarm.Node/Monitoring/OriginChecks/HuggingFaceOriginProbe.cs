@@ -92,7 +92,8 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
         HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
     {
         var target = new HuggingFaceModelReference(new HuggingFaceServer(place.Root), place.Model, revision);
-        using var client = new HuggingFaceClient(target, token: "", origins.Rule, () => origins.Timings, clock);
+        using var client = new HuggingFaceClient(
+            target, token: "", origins.Rule, origins.Connector, () => origins.Timings, clock);
         return await new HuggingFaceModelReader(client, target, hasToken: false).ReadAsync(cancellation);
     }
 }

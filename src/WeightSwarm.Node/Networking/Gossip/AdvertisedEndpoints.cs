@@ -1,30 +1,124 @@
+using System.Net.Sockets;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using OwnEndpoint = (System.Net.IPAddress Ip, int GossipPort, int TorrentPort);
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>The endpoints this node advertises: the router's mapped ports for IPv4, its own for IPv6.</summary>
+/// <summary>
+/// The addresses and ports that this node advertises. Those that the owner announces take precedence, then the
+/// router's mapped ports for IPv4, then the node's own. Thread-safe.
+/// </summary>
 internal sealed class AdvertisedEndpoints(
     DaemonOptions options, GossipServer server, TorrentEngineHost engine, ReachabilityTracker reach)
 {
     private static readonly OriginAddressPolicy _public = new(Public: true, Private: false, Loopback: false);
 
-    /// <summary>The current endpoints. 0.0.0.0 and :: stand for the address that peers see.</summary>
-    public ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Current
+    // Bridges and links that lead only to this machine's containers and virtual machines.
+    private static readonly string[] _containerPrefixes =
+    [
+        "docker", "br-", "veth", "virbr", "vboxnet", "vmnet", "lxcbr", "lxdbr", "incusbr", "podman", "cni", "flannel",
+        "cali", "kube-",
+    ];
+
+    private volatile IPAddress[] _announced =
+        IPAddress.TryParse(options.AnnouncedHost, out var literal) ? [literal] : [];
+
+    /// <summary>The announced host's addresses, at most one per family; empty if unset or unresolved.</summary>
+    public IReadOnlyList<IPAddress> AnnouncedAddresses => _announced;
+
+    /// <summary>The announced host with the outside gossip port, if the host is a DNS name; otherwise null.</summary>
+    public HostAndPort? AnnouncedName =>
+        options.AnnouncedHost.Length > 0 && !IPAddress.TryParse(options.AnnouncedHost, out _)
+            ? new HostAndPort(options.AnnouncedHost, OutsidePorts.Gossip) : null;
+
+    /// <summary>The ports on which the node listens.</summary>
+    public (int Gossip, int Torrent) LocalPorts => (server.Port, engine.Engine.ListenPort);
+
+    /// <summary>The ports that IPv4 peers on the internet must use.</summary>
+    public (int Gossip, int Torrent) OutsidePorts => (
+        options.AnnouncedGossipPort ?? reach.Current.ExternalPort ?? LocalPorts.Gossip,
+        options.AnnouncedTorrentPort ?? reach.Current.ExternalTorrentPort ?? LocalPorts.Torrent);
+
+    /// <summary>One endpoint per address family. 0.0.0.0 and :: stand for the address that peers see.</summary>
+    public ImmutableArray<OwnEndpoint> Current
     {
         get
         {
-            var (gossip, torrent) = (server.Port, engine.Engine.ListenPort);
-            var router = reach.Current;
-            var (externalGossip, externalTorrent) =
-                (router.ExternalPort ?? gossip, router.ExternalTorrentPort ?? torrent);
-            if (!options.ListensOnAllAddresses) return [(options.Listen, externalGossip, externalTorrent)];
-            var all = options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
-            var endpoints = ImmutableArray.Create((IPAddress.Any, externalGossip, externalTorrent));
-            // A private address is useful only to peers on that network, and they already see it.
-            return all.Count == 0 ? endpoints
-                : endpoints.Add((all.FirstOrDefault(_public.Allows) ?? IPAddress.IPv6Any, gossip, torrent));
+            List<IPAddress> addresses =
+                [.. _announced.Concat(GetListenAddresses()).DistinctBy(a => a.AddressFamily).OrderBy(IsIPv6)];
+            return [.. addresses.Select(address => WithOutsidePorts(address, isOnly: addresses.Count == 1))];
         }
     }
+
+    /// <summary>The private interface addresses with the local ports, the most useful first.</summary>
+    public ImmutableArray<OwnEndpoint> Lan =>
+    [
+        .. GetInterfaceAddresses().Where(a => !IpAddressPrefix.IsPublic(a) && !IPAddress.IsLoopback(a))
+            .Select(address => (address, LocalPorts.Gossip, LocalPorts.Torrent)),
+    ];
+
+    /// <summary>Sets the addresses of the announced name, and returns whether they changed.</summary>
+    public bool SetAnnouncedAddresses(IReadOnlyList<IPAddress> resolved)
+    {
+        // Keep the current address of a name that has several, whose order changes with each lookup.
+        IPAddress[] selected =
+            [.. _announced.Intersect(resolved).Concat(resolved).DistinctBy(a => a.AddressFamily).OrderBy(IsIPv6)];
+        return !Interlocked.Exchange(ref _announced, selected).SequenceEqual(selected);
+    }
+
+    /// <summary>Returns the gossip endpoints of the announced host.</summary>
+    public IEnumerable<IPEndPoint> GetAnnouncedGossipAddresses() =>
+        _announced.Select(address => new IPEndPoint(address, WithOutsidePorts(address, isOnly: false).GossipPort));
+
+    /// <summary>Returns the gossip endpoints on this machine's interfaces, the most useful first.</summary>
+    public IEnumerable<IPEndPoint> GetInterfaceGossipAddresses() => GetInterfaceAddresses().Select(address =>
+        new IPEndPoint(
+            address, IpAddressPrefix.IsPublic(address) && !IsIPv6(address) ? OutsidePorts.Gossip : LocalPorts.Gossip));
+
+    /// <summary>
+    /// Lists the addresses at which other machines might reach this one, those of interfaces with a default route
+    /// first. Of the IPv6 addresses, only those in <paramref name="usableIPv6"/> are listed, one per interface.
+    /// </summary>
+    internal static IEnumerable<IPAddress> RankAddresses(
+        IEnumerable<LocalInterface> interfaces, IReadOnlyList<IPAddress> usableIPv6)
+    {
+        var ranked = interfaces.OrderBy(i => !i.HasGateway).ThenBy(i => i.Index).ToList();
+        var ipv4 = ranked.SelectMany(source => source.Addresses.Where(a => !IsIPv6(a.Ip) && !a.IsLinkLocal)
+            .Select(a => a.Ip).Where(address => LeadsOutside(source, address)));
+        var ipv6 = ranked.SelectMany(source => usableIPv6
+            .Where(address => source.Addresses.Any(a => a.Ip.Equals(address)) && LeadsOutside(source, address))
+            .OrderBy(address => !IpAddressPrefix.IsPublic(address)).Take(1));
+        return ipv4.Concat(ipv6);
+    }
+
+    private static bool LeadsOutside(LocalInterface source, IPAddress address) =>
+        source.HasGateway || IpAddressPrefix.IsPublic(address) ||
+        !source.IsLoopback && !_containerPrefixes.Any(p => source.Name.StartsWith(p, StringComparison.Ordinal));
+
+    private IEnumerable<IPAddress> GetInterfaceAddresses() => options.ListensOnAllAddresses
+        ? RankAddresses(LocalInterface.ReadAll(), ReadIPv6Addresses()) : options.ListenAddresses;
+
+    private IReadOnlyList<IPAddress> GetListenAddresses() =>
+        !options.ListensOnAllAddresses ? options.ListenAddresses
+        // A private address is useful only to peers on that network, and they already see it.
+        : ReadIPv6Addresses() is { Count: > 0 } ipv6
+            ? [IPAddress.Any, ipv6.FirstOrDefault(_public.Allows) ?? IPAddress.IPv6Any] : [IPAddress.Any];
+
+    private IReadOnlyList<IPAddress> ReadIPv6Addresses() =>
+        options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
+
+    /// <summary>Adds the ports. IPv6 has no NAT, so its ports differ only if the owner means that address.</summary>
+    private OwnEndpoint WithOutsidePorts(IPAddress address, bool isOnly)
+    {
+        var (gossip, torrent) = !IsIPv6(address) ? OutsidePorts
+            : isOnly || _announced.Contains(address)
+                ? (options.AnnouncedGossipPort ?? LocalPorts.Gossip, options.AnnouncedTorrentPort ?? LocalPorts.Torrent)
+            : LocalPorts;
+        return (address, gossip, torrent);
+    }
+
+    private static bool IsIPv6(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 }

@@ -13,9 +13,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// anything, so an address is only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtPeerDiscovery(
-    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, GossipServer server,
-    ReachabilityTracker reach,
-    Clock clock, BackgroundFailureHandler failure, ILogger<DhtPeerDiscovery> log) : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints,
+    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<DhtPeerDiscovery> log)
+    : BackgroundLoop(failure)
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
@@ -28,6 +28,7 @@ internal sealed partial class DhtPeerDiscovery(
     private readonly OriginAddressPolicy _rule = CreateAddressRule(options);
     private DhtLookupSchedule _schedule = new();
     private NetworkId? _network;
+    private BoundInterface? _bound;
     private bool _justBootstrapped = true;
 
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
@@ -60,8 +61,11 @@ internal sealed partial class DhtPeerDiscovery(
                 (_network, _schedule) = (network, new DhtLookupSchedule());
                 _found.Clear();
             }
-            var port = reach.Current.ExternalPort ?? server.Port;
-            if (network is { } id && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
+            var bound = BoundInterfaceFinder.Find(options);
+            if (bound != _bound) (_bound, _schedule) = (bound, new DhtLookupSchedule());
+            // While the interface is down, a round could only look up the bootstrap nodes over another one.
+            var (port, isUp) = (endpoints.OutsidePorts.Gossip, !options.IsBound || bound is not null);
+            if (network is { } id && isUp && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
                 await RunRoundAsync(GetDhtKey(id), port, stopping);
             await Task.Delay(alone || network is null ? _pollInterval : _idlePollInterval, clock.Time, stopping);
         }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -30,7 +31,7 @@ internal sealed class OutboundGossipCall(
 /// matters: it must hash to the expected node id, if there is one.
 /// </summary>
 internal sealed partial class GossipDialer(
-    X509Certificate2 certificate, GossipAdmissionControl gate, ILogger<GossipDialer> log)
+    X509Certificate2 certificate, GossipAdmissionControl gate, BoundConnector connector, ILogger<GossipDialer> log)
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(10), _keepAlive = TimeSpan.FromSeconds(40);
 
@@ -78,6 +79,7 @@ internal sealed partial class GossipDialer(
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         UseProxy = false,
+        ConnectCallback = connector.ConnectHttpAsync,
         SslOptions = PeerCertificateIdentity.CreateClientOptions(certificate, accept),
     };
 

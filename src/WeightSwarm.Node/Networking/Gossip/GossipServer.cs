@@ -2,6 +2,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -19,6 +20,9 @@ internal sealed class GossipServer(
     ITunnelListener tunnels)
     : IsolatedWebServer("gossip")
 {
+    // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
+    private const int ReadBufferBytes = 128 * 1024;
+
     protected override void Listen(KestrelServerOptions kestrel)
     {
         ConfigureLimits(kestrel.Limits);
@@ -59,12 +63,11 @@ internal sealed class GossipServer(
             GossipLimits.FrameBytes + 64 * 1024;
     }
 
-    protected override void AddServices(IServiceCollection services)
-    {
-        services.AddPlainGrpc(GossipLimits.FrameBytes);
-        // A rate-limited relay fills this buffer on every connection, and the default is 1 MiB.
-        services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = 128 * 1024);
-    }
+    protected override void AddServices(IServiceCollection services) => services
+        .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
+        .AddSingleton<IConnectionListenerFactory>(
+            new InterfaceListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
+        .AddPlainGrpc(GossipLimits.FrameBytes);
 
     protected override void Map(WebApplication app) =>
         app.MapGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)));

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -16,9 +15,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// servers, once the ports are known.
 /// </summary>
 internal sealed class NetworkMembershipService(
-    DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,
-    GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate,
-    RelayStatistics relay)
+    StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,
+    AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate, RelayPolicy relay)
     : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _membershipLock = new(1, 1);
@@ -92,19 +90,6 @@ internal sealed class NetworkMembershipService(
     /// <summary>Announces that this node's description has changed.</summary>
     public void RefreshDescription() => inbox.Post(new CoreInput.DescriptionChanged(BuildDescription()));
 
-    /// <summary>Creates an invite containing the addresses of this node and some peers.</summary>
-    /// <exception cref="ControlException">The node belongs to no network.</exception>
-    public async Task<NetworkInvite> CreateInviteAsync(CancellationToken cancellation)
-    {
-        var addresses = await inbox.QueryAsync(
-            core => core?.Nodes.Keys.OrderBy(n => n != core.Self)
-                .SelectMany(n => PeerAddresses.GetGossipAddresses(core, n)).ToList(),
-                cancellation);
-        if (Network is not { } network || addresses is null) throw SwarmCoreWorkQueue.NoNetwork();
-        if (!options.ListensOnAllAddresses) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
-        return new NetworkInvite(network, [.. addresses.Distinct().Take(4)]);
-    }
-
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     public static ControlException NoCharter() => new(
         ControlExit.Refused, "no-charter",
@@ -150,10 +135,13 @@ internal sealed class NetworkMembershipService(
             _startedMs)
         {
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
+            LanEndpoints = endpoints.Lan,
+            AnnouncedAddresses = [.. endpoints.AnnouncedAddresses],
+            HostName = endpoints.AnnouncedName?.ToString() ?? "",
             Asn = labels.Asn,
             Country = labels.Country,
-            UsesRelays = !options.IsLoopbackOnly,
-            OffersRelay = relay.IsOffered,
+            UsesRelays = relay.UsesRelays,
+            OffersRelay = relay.OffersRelay,
         };
     }
 

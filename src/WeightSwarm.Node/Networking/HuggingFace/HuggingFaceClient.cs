@@ -25,7 +25,7 @@ internal sealed class HuggingFaceClient : IDisposable
 
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<Timings> timings, Clock clock)
-        : this(target, token, GetAddressRule(target.Hub, options), timings, clock)
+        : this(target, token, GetAddressRule(target.Hub, options), new BoundConnector(options), timings, clock)
     {
     }
 
@@ -34,8 +34,12 @@ internal sealed class HuggingFaceClient : IDisposable
     /// <paramref name="rule"/> allows.
     /// </summary>
     public HuggingFaceClient(
-        HuggingFaceModelReference target, string token, OriginAddressPolicy rule, Func<Timings> timings, Clock clock) =>
-        (_target, _token, _timings, _clock, _http) = (target, token, timings, clock, new OriginHttpClient(() => rule));
+        HuggingFaceModelReference target, string token, OriginAddressPolicy rule, BoundConnector connector,
+        Func<Timings> timings, Clock clock)
+    {
+        (_target, _token, _timings, _clock) = (target, token, timings, clock);
+        _http = new OriginHttpClient(() => rule, connector);
+    }
 
     /// <summary>Number of attempts before the server is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
@@ -47,7 +51,7 @@ internal sealed class HuggingFaceClient : IDisposable
     public static OriginHttpClient CreateHttpClient(HuggingFaceServer hub, DaemonOptions options)
     {
         var rule = GetAddressRule(hub, options);
-        return new OriginHttpClient(() => rule);
+        return new OriginHttpClient(() => rule, new BoundConnector(options));
     }
 
     /// <summary>Resolves a model server's host to its allowed addresses, for callers that connect directly.</summary>
@@ -55,7 +59,8 @@ internal sealed class HuggingFaceClient : IDisposable
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static Task<IPAddress[]> ResolveAddressesAsync(
         HuggingFaceServer hub, DaemonOptions options, CancellationToken cancellation) =>
-        OriginHttpClient.ResolveAllowedAsync(hub.Root.DnsSafeHost, GetAddressRule(hub, options), cancellation);
+        OriginHttpClient.ResolveAllowedAsync(
+            hub.Root.DnsSafeHost, GetAddressRule(hub, options), new BoundConnector(options), cancellation);
 
     private static OriginAddressPolicy GetAddressRule(HuggingFaceServer hub, DaemonOptions options)
     {

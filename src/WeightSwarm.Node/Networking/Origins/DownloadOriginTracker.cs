@@ -30,11 +30,14 @@ internal sealed class DownloadOriginTracker : IDisposable
     public DownloadOriginTracker(DaemonOptions options, Clock clock, ILogger<DownloadOriginTracker> log)
     {
         (_options, _clock) = (options, clock);
-        _client = new OriginHttpClient(() => Rule);
+        Connector = new BoundConnector(options);
+        _client = new OriginHttpClient(() => Rule, Connector);
         Relay = new DownloadOriginRangeProxy(_client, () => _timings, clock, log);
     }
 
     internal DownloadOriginRangeProxy Relay { get; }
+
+    internal BoundConnector Connector { get; }
 
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     internal OriginAddressPolicy Rule =>

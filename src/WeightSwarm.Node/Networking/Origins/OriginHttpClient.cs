@@ -13,12 +13,14 @@ internal sealed class OriginHttpClient : IDisposable
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
         _idleTimeout = TimeSpan.FromSeconds(60);
     private readonly Func<OriginAddressPolicy> _rule;
+    private readonly BoundConnector _connector;
     private readonly HttpMessageInvoker _http;
 
     /// <param name="rule">Evaluated for each connection.</param>
-    public OriginHttpClient(Func<OriginAddressPolicy> rule)
+    /// <param name="connector">Opens the connections.</param>
+    public OriginHttpClient(Func<OriginAddressPolicy> rule, BoundConnector connector)
     {
-        _rule = rule;
+        (_rule, _connector) = (rule, connector);
         _http = new HttpMessageInvoker(new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -72,39 +74,29 @@ internal sealed class OriginHttpClient : IDisposable
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var allowed = await ResolveAllowedAsync(host, _rule(), cancellation);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(allowed, port, cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        var allowed = await ResolveAllowedAsync(host, _rule(), _connector, cancellation);
+        return await _connector.ConnectAsync(allowed, port, cancellation);
     }
 
     /// <summary>Resolves a host name and returns its permitted IP addresses; throws if there are none.</summary>
     /// <exception cref="OriginAddressException">The rule allows none of the addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static async Task<IPAddress[]> ResolveAllowedAsync(
-        string host, OriginAddressPolicy rule, CancellationToken cancellation)
+        string host, OriginAddressPolicy rule, BoundConnector connector, CancellationToken cancellation)
     {
-        var allowed = (await ResolveAsync(host, rule, cancellation)).Where(rule.Allows).ToArray();
+        var allowed = (await ResolveAsync(host, rule, connector, cancellation)).Where(rule.Allows).ToArray();
         return allowed.Length > 0 ? allowed : throw new OriginAddressException(
             $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
             (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
     }
 
     private static async Task<IPAddress[]> ResolveAsync(
-        string host, OriginAddressPolicy rule, CancellationToken cancellation)
+        string host, OriginAddressPolicy rule, BoundConnector connector, CancellationToken cancellation)
     {
         if (IPAddress.TryParse(host.Trim('[', ']'), out var literal)) return [literal];
         // A loopback-only daemon makes no DNS queries either.
         if (!rule.Public && !host.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return [];
-        return await Dns.GetHostAddressesAsync(host, cancellation);
+        return await connector.ResolveAsync(host, cancellation);
     }
 }
 

@@ -36,6 +36,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
             Engine = factory.Create(CreateOptions(options, options.TorrentPort, share) with
             {
                 AnnounceOnDemand = true,
+                ExternalPort = options.AnnouncedTorrentPort,
                 SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
             });
         }
@@ -91,6 +92,8 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, EngineDescriptors share) =>
         CreateOptions(new IPEndPoint(options.BindAddress, port)) with
         {
+            UsesInternet = !options.IsLoopbackOnly,
+            FindInterface = options.IsBound ? () => BoundInterfaceFinder.Find(options) : null,
             DhtNodes = options.DhtNodes,
             MaxOpenFiles = share.Files,
             MaxConnections = share.Connections,

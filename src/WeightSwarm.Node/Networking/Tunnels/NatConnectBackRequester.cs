@@ -48,7 +48,7 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
     private static int GetPortForPeer(GossipStream stream, ITorrentEngine engine)
     {
         var isBeyondRouter = stream.IsRelayed || stream.Remote.AddressFamily == AddressFamily.InterNetwork &&
-            IpAddressPrefix.GetHost(stream.Remote.Address) is not null;
+            IpAddressPrefix.IsPublic(stream.Remote.Address);
         return (isBeyondRouter ? engine.GetExternalPort(engine.ListenPort) : null) ?? engine.ListenPort;
     }
 

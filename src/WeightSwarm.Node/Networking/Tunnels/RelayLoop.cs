@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
@@ -13,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// stream open to its own relay, through which others reach it.
 /// </summary>
 internal sealed class RelayLoop(
-    DaemonOptions options, LiveSettings settings, WorkPauseGate pause, SwarmCoreWorkQueue inbox, Relay relay,
+    RelayPolicy policy, LiveSettings settings, SwarmCoreWorkQueue inbox, Relay relay,
     RelayStatistics statistics, NetworkMembershipService network, PeerConnector connector, Clock clock,
     BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
@@ -22,21 +21,22 @@ internal sealed class RelayLoop(
 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
+    // Read when the service is created, which is before the node first describes itself.
+    private bool _published = policy.OffersRelay;
+
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+        if (!policy.UsesRelays) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
         using var timer = new PeriodicTimer(_interval, clock.Time);
         var ticks = 0L;
         do
         {
             var isBehindNat = await inbox.QueryAsync(core => core?.IsBehindNat, stopping);
             relay.SetRate(settings.Latest.Get<int>(SettingTable.RelayRate));
-            var offers = isBehindNat == false && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
-            if (offers != statistics.IsOffered)
-            {
-                statistics.IsOffered = offers;
-                network.RefreshDescription();
-            }
+            var offers = policy.OffersRelay;
+            statistics.IsOffered = offers && isBehindNat == false;
+            if (offers != _published) network.RefreshDescription();
+            _published = offers;
             await relay.ReviewAsync(stopping);
             if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await inbox.QueryAsync(
                 core => core?.View is { } view ? RelaySelector.Select(view, core.Self) : [], stopping) is [var own, ..])

@@ -72,7 +72,7 @@ internal sealed partial class TunnelAcceptor(
 
     private async Task ConnectToEngineAsync(Socket socket, CancellationToken cancellation)
     {
-        var address = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
+        var address = options.LocalAddress;
         // libtorrent takes two peers with the same address and listen port for one, and drops the second.
         if (address.AddressFamily == AddressFamily.InterNetwork)
             socket.Bind(new IPEndPoint(new IPAddress([127, NextOctet(), NextOctet(), NextOctet()]), 0));

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// accepts.
 /// </summary>
 internal sealed class TunnelTransport(
-    X509Certificate2 certificate, GossipAdmissionControl gate, SwarmCoreWorkQueue inbox)
+    X509Certificate2 certificate, GossipAdmissionControl gate, BoundConnector connector, SwarmCoreWorkQueue inbox)
 {
     /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
     public static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
@@ -102,9 +102,7 @@ internal sealed class TunnelTransport(
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(_connectTimeout);
-        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(address, timeout.Token);
-        var tcp = new NetworkStream(socket, ownsSocket: true);
+        var tcp = new NetworkStream(await connector.ConnectAsync(address, timeout.Token), ownsSocket: true);
         var options = CreateClientOptions(member);
         options.ApplicationProtocols = [ITunnelListener.Protocol];
         return await AuthenticateAsync(tcp, tcp, tls => tls.AuthenticateAsClientAsync(options, cancellation));

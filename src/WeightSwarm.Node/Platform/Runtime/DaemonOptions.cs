@@ -19,9 +19,35 @@ public sealed record DaemonOptions
 
     /// <summary>
     /// The listen address for gossip and BitTorrent. With a loopback address, no traffic leaves the machine. Both
-    /// 0.0.0.0 and :: mean all IPv4 and IPv6 addresses.
+    /// 0.0.0.0 and :: mean all IPv4 and IPv6 addresses. Unused if <see cref="ListenInterface"/> is set.
     /// </summary>
     public IPAddress Listen { get; init; } = IPAddress.Any;
+
+    /// <summary>The name of the network interface to use instead of <see cref="Listen"/>; empty for none.</summary>
+    public string ListenInterface { get; init; } = "";
+
+    /// <summary>The listen address or interface name, for display.</summary>
+    public string ListenText => ListenInterface.Length > 0 ? ListenInterface : Listen.ToString();
+
+    /// <summary>Whether all traffic with other machines must use one interface, given by name or address.</summary>
+    public bool IsBound => !ListensOnAllAddresses && !IsLoopbackOnly;
+
+    /// <summary>
+    /// The loopback address at which this machine reaches the gossip and BitTorrent ports, even while the interface is
+    /// down. A bound daemon derives it from its listen setting, so that daemons on different addresses of one machine
+    /// can use the same ports.
+    /// </summary>
+    public IPAddress LocalAddress => ListensOnAllAddresses ? IPAddress.Loopback : IsLoopbackOnly ? Listen
+        : new IPAddress([127, 254, .. Hash256.Compute(Encoding.UTF8.GetBytes(ListenText)).ToArray().AsSpan(0, 2)]);
+
+    /// <summary>The host name or IP address at which others reach this node; empty to detect the address.</summary>
+    public string AnnouncedHost { get; init; } = "";
+
+    /// <summary>The outside port that is forwarded to <see cref="GossipPort"/>; null to detect it.</summary>
+    public int? AnnouncedGossipPort { get; init; }
+
+    /// <summary>The outside port that is forwarded to <see cref="TorrentPort"/>; null to detect it.</summary>
+    public int? AnnouncedTorrentPort { get; init; }
 
     /// <summary>Whether 0.0.0.0 means IPv4 addresses only.</summary>
     public bool OnlyIPv4 { get; init; }
@@ -38,17 +64,23 @@ public sealed record DaemonOptions
     /// <summary>TCP port that serves models to the LAN; null disables it, 0 picks a free port.</summary>
     public int? LanPort { get; init; }
 
-    /// <summary>The address that sockets bind to; :: covers all IPv4 and IPv6 addresses.</summary>
+    /// <summary>
+    /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. The servers of a bound daemon also
+    /// listen on the interface while it is up.
+    /// </summary>
     public IPAddress BindAddress =>
-        !ListensOnAllAddresses ? Listen : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
+        !ListensOnAllAddresses ? LocalAddress : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
         : IPAddress.Any;
 
     /// <summary>Whether the daemon listens on all addresses of at least one family.</summary>
-    public bool ListensOnAllAddresses => Listen.Equals(IPAddress.Any) || Listen.Equals(IPAddress.IPv6Any);
+    public bool ListensOnAllAddresses =>
+        ListenInterface.Length == 0 && (Listen.Equals(IPAddress.Any) || Listen.Equals(IPAddress.IPv6Any));
 
     /// <summary>The listen addresses; 0.0.0.0 and :: each mean all addresses of that family.</summary>
     public IReadOnlyList<IPAddress> ListenAddresses =>
-        BindAddress.Equals(IPAddress.IPv6Any) ? [IPAddress.Any, IPAddress.IPv6Any] : [BindAddress];
+        ListenInterface.Length > 0 ? BoundInterfaceFinder.Find(this)?.Addresses ?? []
+        : IsBound ? [Listen]
+        : BindAddress.Equals(IPAddress.IPv6Any) ? [IPAddress.Any, IPAddress.IPv6Any] : [BindAddress];
 
     /// <summary>
     /// Whether the daemon listens on loopback only, which disables the DHT, port mapping and checks of download

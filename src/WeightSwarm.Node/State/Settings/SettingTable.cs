@@ -8,11 +8,12 @@ namespace WeightSwarm.Node.State.Settings;
 /// </summary>
 public static class SettingTable
 {
-    /// <summary>The listen address for gossip and BitTorrent.</summary>
+    /// <summary>The listen address or interface for gossip and BitTorrent.</summary>
     public static Setting Listen { get; } = new(
-        "network.listen", SettingValueType.Address, "::",
+        "network.listen", SettingValueType.AddressOrInterface, "::",
         "Listen address for gossip and BitTorrent: :: for all IPv4 and IPv6 addresses, 0.0.0.0 for all IPv4 " +
-        "addresses; with a loopback address no traffic leaves this machine")
+        "addresses; with a loopback address no traffic leaves this machine; with another address or an interface " +
+        "name, such as a VPN's, all traffic uses that interface and stops while it is down")
     {
         Variable = "WEIGHTSWARM_LISTEN",
         Flag = "--listen",
@@ -25,6 +26,22 @@ public static class SettingTable
     /// <summary>TCP and UDP port for BitTorrent.</summary>
     public static Setting TorrentPort { get; } = CreatePortSetting(
         "torrent", DaemonOptions.DefaultTorrentPort, "TCP and UDP port for BitTorrent; 0 picks a free port");
+
+    /// <summary>The host name or address at which other nodes reach this one.</summary>
+    public static Setting AnnounceHost { get; } = new(
+        "network.announce-host", SettingValueType.Host, "",
+        "DNS name or IP address at which other nodes reach this one; detected if not set")
+    {
+        Variable = "WEIGHTSWARM_ANNOUNCE_HOST",
+        Flag = "--announce-host",
+        Example = "nas.example.org",
+    };
+
+    /// <summary>The outside port that is forwarded to <see cref="GossipPort"/>.</summary>
+    public static Setting AnnounceGossipPort { get; } = CreateAnnouncedPortSetting("gossip", "gossip", "16890");
+
+    /// <summary>The outside port that is forwarded to <see cref="TorrentPort"/>.</summary>
+    public static Setting AnnounceTorrentPort { get; } = CreateAnnouncedPortSetting("torrent", "BitTorrent", "16891");
 
     /// <summary>TCP port of the local HTTP server.</summary>
     public static Setting HttpPort { get; } = CreatePortSetting(
@@ -219,7 +236,8 @@ public static class SettingTable
     /// <summary>All settings, in the order of the sample file.</summary>
     public static ImmutableArray<Setting> All { get; } =
     [
-        Listen, GossipPort, TorrentPort, HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
+        Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
+        HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,
@@ -234,6 +252,15 @@ public static class SettingTable
     {
         Variable = $"WEIGHTSWARM_{protocol.ToUpperInvariant()}_PORT",
         Flag = $"--{protocol}-port",
+    };
+
+    private static Setting CreateAnnouncedPortSetting(string protocol, string title, string example) => new(
+        $"network.announce-{protocol}-port", SettingValueType.OutsidePort, "",
+        $"Outside port that your router forwards to the {title} port, if the two differ")
+    {
+        Variable = $"WEIGHTSWARM_ANNOUNCE_{protocol.ToUpperInvariant()}_PORT",
+        Flag = $"--announce-{protocol}-port",
+        Example = example,
     };
 
     private static Setting CreateScheduleSetting(

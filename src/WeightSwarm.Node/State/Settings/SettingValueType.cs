@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
@@ -15,16 +16,27 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     /// <summary>Minimum rate in bytes per second. Below it a 16 KiB block takes seconds and peers disconnect.</summary>
     public const int MinRate = 10_000;
 
-    /// <summary>The setting type for an <see cref="IPAddress"/>.</summary>
-    public static SettingValueType Address { get; } = new(
-        "an IP address", "IP", "an address such as 0.0.0.0, 127.0.0.1 or ::",
-        text => IPAddress.TryParse(text, out var address) ? address : null);
+    /// <summary>The setting type for an <see cref="IPAddress"/>, or a network interface's name as a string.</summary>
+    public static SettingValueType AddressOrInterface { get; } = new(
+        "an IP address or an interface name", "IP|INTERFACE",
+        "an address such as 0.0.0.0, 127.0.0.1 or ::, or a name that `ip link` lists, such as wg0",
+        text => IPAddress.TryParse(text, out var address) ? address
+            : text == "lo" ? IPAddress.Loopback : IsInterfaceName(text) ? text : null);
+
+    /// <summary>The setting type for a host name or IP address, as a string.</summary>
+    public static SettingValueType Host { get; } = new(
+        "a host name or an IP address", "HOST", "a name or an address without a port, such as nas.example.org",
+        HostAndPort.ParseHost);
 
     /// <summary>The setting type for a port: an int from 0 to 65535.</summary>
     public static SettingValueType Port { get; } = new(
         "a port", "N", "a number from 0 to 65535",
         text => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? (int)port : null);
+
+    /// <summary>The setting type for a port that others connect to: an int from 1 to 65535.</summary>
+    public static SettingValueType OutsidePort { get; } = new(
+        "a port", "N", "a number from 1 to 65535", text => Port.Read(text) is int port and > 0 ? port : null);
 
     /// <summary>The setting type for a bool.</summary>
     public static SettingValueType Boolean { get; } = new(
@@ -58,7 +70,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     /// <summary>The setting type for a DHT node address: HOST:PORT, as a string.</summary>
     public static SettingValueType DhtNode { get; } = new(
         "a DHT node", "HOST:PORT", "HOST:PORT, such as 10.0.0.1:6891 or [fd00::1]:6891",
-        text => IsDhtNode(text) ? text : null);
+        text => HostAndPort.Parse(text) is null ? null : text);
 
     /// <summary>The setting type for a notification recipient (<see cref="Store.NotificationRecipient"/>).</summary>
     public static SettingValueType Receiver { get; } = new(
@@ -84,15 +96,14 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         return ByteSize.TryParse(size, out var bytes) && bytes is >= MinRate and <= int.MaxValue ? (int)bytes : null;
     }
 
-    /// <summary>Checks for HOST:PORT. An IPv6 address must be in brackets.</summary>
-    private static bool IsDhtNode(string text)
-    {
-        var colon = text.LastIndexOf(':');
-        if (colon <= 0 || !ushort.TryParse(text.AsSpan(colon + 1), out var port) || port == 0) return false;
-        var host = text[..colon];
-        return host.StartsWith('[') && host.EndsWith(']') ? IPAddress.TryParse(host, out _)
-            : Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
-    }
+    /// <summary>
+    /// Checks the form of an interface name; the interface need not exist yet. Host names and mistyped addresses are
+    /// rejected, so a dot may only precede a VLAN number, as in eth0.100.
+    /// </summary>
+    private static bool IsInterfaceName(string text) =>
+        text is { Length: > 0 and <= 15 } and not "localhost" && text.Split('.') is var parts &&
+        parts[0].Any(char.IsAsciiLetter) && parts[0].All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') &&
+        parts.Skip(1).All(part => part.Length > 0 && part.All(char.IsAsciiDigit));
 
     /// <summary>Log level names. A separate class, so that only commands that log load the log library.</summary>
     private static class LogLevelNames

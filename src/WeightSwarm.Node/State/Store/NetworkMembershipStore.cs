@@ -1,9 +1,15 @@
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>A peer to dial from a network invite. The node id is null if the invite has none.</summary>
 internal sealed record InviteBootstrapPeer(IPEndPoint EndPoint, NodeId? Node);
+
+/// <summary>
+/// A member's DNS name and gossip port. The node is the one that announced it, or null if the owner entered it.
+/// </summary>
+internal sealed record PeerHostName(HostAndPort Name, NodeId? Node);
 
 /// <summary>
 /// The network that this node belongs to. Immutable. The charter (network rules) is the envelope as received, empty
@@ -81,6 +87,28 @@ internal sealed class NetworkMembershipStore
     {
         if (_database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
             throw new InvalidOperationException("a node without a network has no charter");
+    }
+
+    /// <summary>Returns the stored host names of a network's members, newest first.</summary>
+    public IReadOnlyList<PeerHostName> GetHostNames(NetworkId network) =>
+        _database.Read(session => ReadHostNames(session, network));
+
+    /// <summary>Changes a network's host names in one durable transaction. They remain stored after leaving.</summary>
+    public void UpdateHostNames(
+        NetworkId network, Func<IReadOnlyList<PeerHostName>, IEnumerable<PeerHostName>> update) =>
+        _database.Write(session => session.SetMeta(
+            GetHostNamesKey(network),
+            string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
+
+    private static string GetHostNamesKey(NetworkId network) => $"host_names.{network}";
+
+    private static List<PeerHostName> ReadHostNames(SqlSession session, NetworkId network)
+    {
+        List<PeerHostName> names = [];
+        foreach (var line in (session.GetMetaText(GetHostNamesKey(network)) ?? "").Split('\n'))
+            if (line.Split(' ') is [var text, var node] && HostAndPort.Parse(text) is { } name)
+                names.Add(new PeerHostName(name, Hash256.TryParseHex(node, out var hash) ? new NodeId(hash) : null));
+        return names;
     }
 
     private void Enter(SqlSession session, NetworkId network, NetworkMembershipChange change)

@@ -1,0 +1,105 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>An invite, and what its sender should know about it.</summary>
+/// <param name="Invite">The invite.</param>
+/// <param name="At">The announced name for <c>network join --at</c>, which an invite cannot contain; or null.</param>
+/// <param name="Warning">Why the invite may not work from another location; empty if there is no reason.</param>
+internal sealed record PreparedInvite(NetworkInvite Invite, HostAndPort? At, string Warning);
+
+/// <summary>Creates invites with addresses of this node and of other members.</summary>
+internal sealed class InviteBuilder(
+    DaemonOptions options, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock)
+{
+    private const int MaxAddresses = 4;
+
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(3);
+
+    /// <exception cref="ControlException">The node belongs to no network.</exception>
+    public async Task<PreparedInvite> CreateAsync(CancellationToken cancellation)
+    {
+        await ResolveAnnouncedHostAsync(cancellation);
+        var (announced, interfaces) =
+            (endpoints.GetAnnouncedGossipAddresses().ToList(), endpoints.GetInterfaceGossipAddresses().ToList());
+        var (invite, observed) = await inbox.QueryNetworkAsync(
+            core => (new NetworkInvite(core.Network, Select(core, announced, interfaces)), core.PublicIPv4),
+            cancellation);
+        return new PreparedInvite(invite, endpoints.AnnouncedName, GetWarning(invite, observed));
+    }
+
+    /// <summary>
+    /// Fills an invite with this node's public addresses, other members' addresses and this node's private ones in
+    /// turn, so that no kind crowds out another. Public addresses come first in the result.
+    /// </summary>
+    internal static ImmutableArray<IPEndPoint> Combine(IEnumerable<IPEndPoint> own, IEnumerable<IPEndPoint> members)
+    {
+        var byScope = own.Distinct().ToLookup(IsPublic);
+        // One address of each family before a second of either.
+        var ownPublic = byScope[true].DistinctBy(a => a.AddressFamily).Union(byScope[true]);
+        IEnumerable<IPEndPoint>[] kinds = [ownPublic, members.Distinct().OrderBy(a => !IsPublic(a)), byScope[false]];
+        return
+        [
+            .. kinds.SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item).Distinct()
+                .Take(MaxAddresses).OrderBy(a => !IsPublic(a)).ThenBy(a => !byScope[IsPublic(a)].Contains(a)),
+        ];
+    }
+
+    private static ImmutableArray<IPEndPoint> Select(
+        SwarmCore core, List<IPEndPoint> announced, List<IPEndPoint> interfaces)
+    {
+        // A member's private address is of no use elsewhere if it also has a public one, which its record lists first.
+        var members = core.Nodes.Keys.Where(node => node != core.Self)
+            .OrderBy(node => core.GetAbsentSinceMs(node) is not null)
+            .SelectMany(node => PeerAddresses.GetGossipAddresses(core, node).Take(1)).ToList();
+        // Leave out an address at which peers have failed to connect, unless there is no other.
+        var working = interfaces.Where(a => !core.IsBehindNat || !a.Address.Equals(core.PublicIPv4));
+        var selected = Combine([.. announced, .. PeerAddresses.GetGossipAddresses(core, core.Self)
+            .Where(a => announced.Count == 0 && IsPublic(a)), .. working], members);
+        return selected.IsEmpty ? Combine(interfaces, []) : selected;
+    }
+
+    private async Task ResolveAnnouncedHostAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await names.ResolveAnnouncedHostAsync(cancellation).WaitAsync(_lookupTimeout, clock.Time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            // The invite gets the addresses from the previous lookup.
+        }
+    }
+
+    private string GetWarning(NetworkInvite invite, IPAddress? observed)
+    {
+        if (endpoints.AnnouncedName is { } name && endpoints.AnnouncedAddresses.Count == 0)
+            return $"The announced host {name.Host} does not resolve on this machine, so the invite lacks its " +
+                "address. Check the name in --announce-host (network.announce-host).";
+        if (options.IsLoopbackOnly || invite.Addresses.Any(IsPublic)) return "";
+        var problem = invite.Addresses.IsEmpty
+            ? "This invite contains no address, because this machine has no network connection that the daemon may use."
+            : $"This invite contains only private addresses ({string.Join(", ", invite.Addresses)}), which work only " +
+                "on the same LAN or VPN.";
+        var host = observed is not null && IpAddressPrefix.IsPublic(observed) ? $"{observed}" : "YOUR-PUBLIC-ADDRESS";
+        return $"{problem} To be reachable from elsewhere, this machine needs {DescribeForwarding(endpoints)} " +
+            "forwarded by its router, unless UPnP does that. Others then find it through the DHT, or by adding " +
+            $"`--at {host}:{endpoints.OutsidePorts.Gossip}` to `weightswarm network join`.";
+    }
+
+    /// <summary>Names the ports that a router must forward to this node.</summary>
+    internal static string DescribeForwarding(AdvertisedEndpoints endpoints)
+    {
+        var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
+        return $"TCP port {Describe(outside.Gossip, local.Gossip)} and " +
+            $"TCP and UDP port {Describe(outside.Torrent, local.Torrent)}";
+
+        static string Describe(int from, int to) => from == to ? $"{from}" : $"{from} (to {to})";
+    }
+
+    private static bool IsPublic(IPEndPoint address) => IpAddressPrefix.IsPublic(address.Address);
+}

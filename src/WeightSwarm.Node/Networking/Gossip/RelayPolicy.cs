@@ -1,0 +1,14 @@
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>What this node's record says about relays. Thread-safe.</summary>
+internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, WorkPauseGate pause)
+{
+    public bool UsesRelays => !options.IsLoopbackOnly;
+
+    /// <summary>Whether the node is willing to relay now. Others ignore this unless they can dial it.</summary>
+    public bool OffersRelay => UsesRelays && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
+}

@@ -1,0 +1,87 @@
+using System.Net.Sockets;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>
+/// Opens the daemon's outgoing TCP connections. If <c>--listen</c> selects one interface, connections to other machines
+/// use only that interface and fail while it is down. Connections to this machine are never restricted. Thread-safe.
+/// </summary>
+internal sealed class BoundConnector(DaemonOptions options)
+{
+    /// <summary>Connects, with Nagle's algorithm disabled. The caller owns the socket and sets the timeout.</summary>
+    /// <exception cref="SocketException">The connection failed, or the interface is down.</exception>
+    public async Task<Socket> ConnectAsync(IPEndPoint remote, CancellationToken cancellation)
+    {
+        if (remote.Address.IsIPv4MappedToIPv6) remote = new IPEndPoint(remote.Address.MapToIPv4(), remote.Port);
+        var socket = new Socket(remote.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            if (options.IsBound && !IPAddress.IsLoopback(remote.Address)) Bind(socket, remote.Address);
+            await socket.ConnectAsync(remote, cancellation);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects to the first of the addresses that accepts.</summary>
+    /// <exception cref="SocketException">All connections failed, or the interface is down.</exception>
+    public async Task<Stream> ConnectAsync(IEnumerable<IPAddress> addresses, int port, CancellationToken cancellation)
+    {
+        SocketException? failure = null;
+        foreach (var address in addresses)
+        {
+            try
+            {
+                return new NetworkStream(
+                    await ConnectAsync(new IPEndPoint(address, port), cancellation), ownsSocket: true);
+            }
+            catch (SocketException e)
+            {
+                // An address family without a route says less than an error from the server itself.
+                if (failure is null || e.SocketErrorCode != SocketError.NetworkUnreachable) failure = e;
+            }
+        }
+        throw failure ?? new SocketException((int)SocketError.HostNotFound);
+    }
+
+    /// <summary>Resolves and connects; for <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
+    public async ValueTask<Stream> ConnectHttpAsync(
+        SocketsHttpConnectionContext context, CancellationToken cancellation) => await ConnectAsync(
+        await ResolveAsync(context.DnsEndPoint.Host, cancellation), context.DnsEndPoint.Port, cancellation);
+
+    /// <summary>
+    /// Resolves a host name or parses an address. The system's resolver cannot be bound to an interface, so it is not
+    /// asked while the interface is down.
+    /// </summary>
+    /// <exception cref="SocketException">The name does not resolve, or the interface is down.</exception>
+    public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation)
+    {
+        if (IPAddress.TryParse(host.Trim('[', ']'), out var literal)) return [literal];
+        if (options.IsBound && !host.Equals("localhost", StringComparison.OrdinalIgnoreCase) &&
+            BoundInterfaceFinder.Find(options) is null)
+            throw CreateDownError();
+        return await Dns.GetHostAddressesAsync(host, cancellation);
+    }
+
+    private void Bind(Socket socket, IPAddress remote)
+    {
+        var all = LocalInterface.ReadAll();
+        if (all.Any(i => i.Addresses.Any(a => a.Ip.Equals(remote)))) return;
+        var bound = BoundInterfaceFinder.Find(options, all) ?? throw CreateDownError();
+        var source = bound.Addresses.FirstOrDefault(a => a.AddressFamily == remote.AddressFamily)
+            ?? throw new SocketException(
+                (int)SocketError.NetworkUnreachable,
+                $"{remote} cannot be reached from {options.ListenText}, to which this daemon is bound");
+        // With only a source address, the kernel would use any interface that has a route.
+        if (!bound.IsLoopback) LocalInterface.TryRestrict(socket, bound.Name);
+        socket.Bind(new IPEndPoint(source, 0));
+    }
+
+    private SocketException CreateDownError() => new(
+        (int)SocketError.NetworkDown, $"this daemon is bound to {options.ListenText}, which is down");
+}
