@@ -4,6 +4,7 @@ using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Loading;
 using WeightSwarm.Benchmarks.Models;
+using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Seeding;
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.IntegrationTests.Daemon.Hostile;
@@ -66,6 +67,13 @@ internal static class BenchList
         ["planner"] = new("the cost of planning", """
               takes the options of BenchmarkDotNet, such as --list flat and --filter '*Candidate*' (all)
             """, RunPlanner),
+        ["relay"] = new("a restore through a relay, compared with a direct one; needs root", $"""
+              --bytes SIZE      size of the restored model (512M)
+              --mbit N          speed of every link in each direction, in Mbit/s (100)
+              --rounds N        rounds per path (3)
+            {Folder}
+            {Json}
+            """, RelayBench.Run),
         ["seeding"] = new("seeding from a cold hard disk, compared with plainly reading the same file", $"""
               --bytes SIZE      size of the transferred model (128M)
               --rounds N        rounds per read method (3)

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Models;
 
-/// <summary>A real daemon process on loopback, with a client for its control service.</summary>
+/// <summary>A real daemon process, with a client for its control service.</summary>
 internal sealed class DaemonProcess : IAsyncDisposable
 {
     private readonly PeerProcess _process;
@@ -23,16 +23,24 @@ internal sealed class DaemonProcess : IAsyncDisposable
     public Control.ControlClient Control { get; }
 
     /// <summary>The native executable set by tests/bench, or else the one built with the benchmarks.</summary>
-    private static string Executable => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
+    public static string Executable => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
         ?? Path.Combine(AppContext.BaseDirectory, "weightswarm");
 
-    /// <summary>Starts a daemon and waits until it is ready. Also returns the startup time.</summary>
-    public static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(string state)
+    /// <summary>Starts a daemon on loopback and waits until it is ready. Also returns the startup time.</summary>
+    public static Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(string state) => StartAsync(
+        state, Executable, "--state", state, "daemon", "--listen", "127.0.0.1",
+        "--gossip-port", "0", "--torrent-port", "0", "--http-port", "0");
+
+    /// <summary>Starts a daemon with default addresses in a named network namespace.</summary>
+    public static async Task<DaemonProcess> StartInNamespaceAsync(string name, string state, params string[] options) =>
+        (await StartAsync(
+            state, "/usr/sbin/ip", ["netns", "exec", name, Executable, "--state", state, "daemon", .. options])).Daemon;
+
+    private static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(
+        string state, string program, params string[] arguments)
     {
         var started = Stopwatch.GetTimestamp();
-        var process = new PeerProcess(
-            Executable, "--state", state, "daemon", "--listen", "127.0.0.1",
-            "--gossip-port", "0", "--torrent-port", "0", "--http-port", "0");
+        var process = new PeerProcess(program, arguments);
         await process.WaitForLineAsync("listening on");
         return (new DaemonProcess(process, state), Stopwatch.GetElapsedTime(started));
     }

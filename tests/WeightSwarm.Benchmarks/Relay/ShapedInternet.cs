@@ -1,0 +1,61 @@
+namespace WeightSwarm.Benchmarks.Relay;
+
+/// <summary>
+/// A closed internet of network namespaces whose links have a fixed speed in both directions. Homes are behind
+/// symmetric NAT, which rules out hole punching.
+/// </summary>
+internal sealed class ShapedInternet(int mbit) : IDisposable
+{
+    private const string Backbone = "backbone";
+
+    private readonly List<string> _machines = [];
+
+    /// <summary>Adds a machine with a public address, and returns its namespace.</summary>
+    public string AddServer(int site)
+    {
+        Link(Backbone, $"server{site}", $"45.{10 + site}.1", isShaped: true);
+        return GetNamespace($"server{site}");
+    }
+
+    /// <summary>Adds a machine behind a router, and returns its namespace.</summary>
+    public string AddHome(int site)
+    {
+        Link(Backbone, $"router{site}", $"45.{10 + site}.1", isShaped: true);
+        Run($"router{site}", """
+            nft 'table ip home {
+              chain out { type nat hook postrouting priority 100; oifname wan masquerade fully-random; }
+              chain own { type filter hook input priority 0; iifname wan ct state new drop; }
+            }'
+            """);
+        Link($"router{site}", $"home{site}", "192.168.1", isShaped: false);
+        return GetNamespace($"home{site}");
+    }
+
+    public void Dispose()
+    {
+        foreach (var machine in _machines) Command.GetOutput("/usr/sbin/ip", "netns", "del", GetNamespace(machine));
+    }
+
+    private static string GetNamespace(string machine) => $"wsb-{Environment.ProcessId:x}-{machine}";
+
+    private static void Run(string machine, string script) =>
+        Command.GetOutput("/usr/sbin/ip", "netns", "exec", GetNamespace(machine), "sh", "-ec", script);
+
+    private void Link(string upstream, string machine, string subnet, bool isShaped)
+    {
+        foreach (var name in new[] { upstream, machine }.Except(_machines).ToList())
+        {
+            Command.GetOutput("/usr/sbin/ip", "netns", "add", GetNamespace(name));
+            _machines.Add(name);
+            Run(name, "ip link set lo up; echo 1 >/proc/sys/net/ipv4/ip_forward");
+        }
+        Run(upstream, $"""
+            ip link add name {machine} type veth peer name wan netns {GetNamespace(machine)}
+            ip addr add {subnet}.1/24 dev {machine}; ip link set {machine} up
+            """);
+        Run(machine, $"ip addr add {subnet}.2/24 dev wan; ip link set wan up; ip route add default via {subnet}.1");
+        if (!isShaped) return;
+        foreach (var (name, device) in new[] { (upstream, machine), (machine, "wan") })
+            Run(name, $"tc qdisc add dev {device} root tbf rate {mbit}mbit burst 128kb latency 20ms");
+    }
+}
