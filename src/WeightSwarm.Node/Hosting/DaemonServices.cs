@@ -19,6 +19,7 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -167,6 +168,8 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<DiagnosticCollector>()
+        .AddSingleton<RelayStatistics>()
+        .AddSingleton<MonthlyTrafficCounter>()
         .AddSingleton<LatestDiagnostics>()
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()
@@ -229,7 +232,8 @@ internal static class DaemonServices
     public static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
     {
         services.AddSingleton<ManualPauseSource>()
-            .AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPauseSource>());
+            .AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPauseSource>())
+            .AddSingleton<IPauseSource, MonthlyCapPauseSource>();
         // A loopback-only daemon is for testing, so it ignores metered links and the battery.
         if (!options.IsLoopbackOnly)
             services.AddSingleton<IMeteredConnectionDetector, NetworkManagerMeteredDetector>()

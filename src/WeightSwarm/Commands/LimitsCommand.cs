@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>limits</c>: shows, sets and clears bandwidth limits and their schedules.</summary>
+/// <summary><c>limits</c>: shows, sets and clears bandwidth limits, their schedules and the monthly cap.</summary>
 internal static class LimitsCommand
 {
     internal sealed record ShowOptions;
@@ -12,7 +12,8 @@ internal static class LimitsCommand
     /// <param name="Up">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="Down">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="When">Time windows; empty for the default limit.</param>
-    internal sealed record SetOptions(ulong? Up, ulong? Down, string[] When);
+    /// <param name="Monthly">Bytes per calendar month; 0 for unlimited, null for no change.</param>
+    internal sealed record SetOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
 
     /// <param name="When">Time windows of the rule to remove; empty for all rules.</param>
     internal sealed record ClearOptions(string[] When);
@@ -41,6 +42,7 @@ internal static class LimitsCommand
         var request = new SetLimitsRequest { When = { options.When } };
         if (options.Up is { } up) request.Up = up;
         if (options.Down is { } down) request.Down = down;
+        if (options.Monthly is { } monthly) request.Monthly = monthly;
         BandwidthLimitsReport.Print(session, await daemon.Client.SetLimitsAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
@@ -59,20 +61,33 @@ internal static class LimitsCommand
         var when = CreateWhenOption(
             "Apply only at these local times, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or " +
             "\"22:00-06:00\"; may be repeated (default: all times that no other rule covers)");
-        var command = new Command("set", "Set upload and download limits, optionally on a schedule") { up, down, when };
+        var monthly = new Option<ulong?>("--monthly")
+        {
+            Description = "Cap on upload plus download per calendar month, such as 500GB, or unlimited",
+            HelpName = "SIZE",
+            CustomParser = ParseMonthly,
+        };
+        var command = new Command("set", "Set upload and download limits, or a monthly traffic cap")
+        {
+            up, down, when, monthly,
+        };
         command.Validators.Add(result =>
         {
-            if (result.GetResult(up) is null && result.GetResult(down) is null)
-                result.AddError("specify --up RATE, --down RATE, or both");
+            if (result.GetResult(up) is not null || result.GetResult(down) is not null) return;
+            if (result.GetResult(monthly) is null)
+                result.AddError("specify --up RATE, --down RATE, or both, or --monthly SIZE");
+            else if (result.GetResult(when) is not null)
+                result.AddError("--when applies only to --up and --down: use --monthly without it");
         });
         commandLine.Bind(command, parsed => new SetOptions(
-            parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? []), SetAsync);
+            parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? [], parsed.GetValue(monthly)),
+            SetAsync);
         return command;
     }
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var when = CreateWhenOption("Remove only the rule for these times (default: all limits)");
+        var when = CreateWhenOption("Remove only the rule for these times (default: all limits and the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
         commandLine.Bind(command, parsed => new ClearOptions(parsed.GetValue(when) ?? []), ClearAsync);
         return command;
@@ -87,6 +102,16 @@ internal static class LimitsCommand
         HelpName = "RATE",
         CustomParser = ParseRate,
     };
+
+    private static ulong? ParseMonthly(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (text.Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
+        // As in the configuration, the unit is required: "500" is more likely to mean 500GB than 500 bytes.
+        if (ByteSize.TryParseUnsigned(text, out var bytes) && bytes > 0 && char.IsLetter(text.Trim()[^1])) return bytes;
+        result.AddError($"--monthly '{text}' is not a size: write a number with a unit, such as 500GB, or unlimited");
+        return null;
+    }
 
     private static ulong? ParseRate(ArgumentResult result)
     {

@@ -2,6 +2,7 @@ using System.CommandLine.Parsing;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -45,8 +46,12 @@ internal static class RestoreCommand
         var leavesFiles = options is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
         var restored = leavesFiles && Session.IsRoot ? new RestoredFileOwnerChanger(options.Folder) : null;
-        var result = await ProgressDisplay
+        var (result, isOverCap) = await ProgressDisplay
             .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
+        if (isOverCap)
+            session.PrintHint(
+                "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
+                "that `weightswarm limits` shows.");
         restored?.TransferOwnership(
             result.Made, FileOwner.GetUserId(daemon.SocketPath),
             RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment));
@@ -108,17 +113,20 @@ internal static class RestoreCommand
                 $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
     }
 
-    private static async Task<RestoreResult> RestoreAsync(
+    private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
         DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
     {
         using var call = daemon.Client.Restore(CreateRequest(options), daemon.Streaming());
         RestoreResult? result = null;
+        var isOverCap = false;
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
-            if (step.Progress is { } at) report(FormatPhase(at), at.BytesDone, at.BytesTotal);
+            if (step.Progress is { Phase: TrafficFormatter.OverCapPhase }) isOverCap = true;
+            else if (step.Progress is { } at)
+                report(FormatPhase(at) + (isOverCap ? " (over the monthly cap)" : ""), at.BytesDone, at.BytesTotal);
         }
-        return result ?? throw DaemonErrorMapper.NoResult("restore");
+        return (result ?? throw DaemonErrorMapper.NoResult("restore"), isOverCap);
     }
 
     private static string FormatPhase(RestoreProgress at) => at.Phase == "fetching"

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -19,6 +20,14 @@ internal static class BandwidthLimitsReport
         json.WriteOptional("when", limits.When);
         json.WriteTime("next_change", limits.NextChangeMs);
         json.WriteString("time_zone", limits.TimeZone);
+        if (limits.Monthly is { } month)
+        {
+            json.WriteStartObject("monthly");
+            json.WriteNumber("bytes", month.Bytes);
+            json.WriteNumber("cap_bytes", month.CapBytes);
+            json.WriteTime("resets_at", month.ResetsMs);
+            json.WriteEndObject();
+        }
         json.WriteEndObject();
     }
 
@@ -61,6 +70,13 @@ internal static class BandwidthLimitsReport
             text.Line();
         }
         text.Line($"In force: {Format(reply.InForce ?? new LimitsInForce(), clock)}");
+        if (reply.InForce?.Monthly is { } month)
+        {
+            text.Line($"This month: {TrafficFormatter.FormatMonth(month)}");
+            if (month.CapBytes > 0 && month.Bytes >= month.CapBytes)
+                text.Sentence("The cap is reached, so transfers are paused until next month. To continue now, raise " +
+                    "it with `weightswarm limits set --monthly SIZE`.");
+        }
         if (reply.Rules.Any(rule => rule.When.Count > 0))
             text.Line($"Times are in this machine's time zone ({reply.InForce?.TimeZone}).");
     }

@@ -23,6 +23,8 @@ internal static class StatusJsonFields
         DonatedFolderReport.WriteFields(json, reply.Donations);
         json.WriteNumber("nodes_known", reply.NodesKnown);
         json.WriteNumber("nodes_online", reply.NodesOnline);
+        if (reply.Reach is { UnreachableHolders.Count: > 0 } reach)
+            json.WriteStrings("unreachable_holders", reach.UnreachableHolders);
         if (reply.Unlisted.Count > 0) json.WriteObjects("unlisted", reply.Unlisted, ModelJsonFields.Write);
         json.WriteNumber("models_held", reply.ModelsHeld);
         json.WriteNumber("slices_held", reply.SlicesHeld);
@@ -45,6 +47,7 @@ internal static class StatusJsonFields
         json.WriteNumber("up_bytes_per_second", reply.Traffic?.Up ?? 0);
         json.WriteNumber("down_bytes_per_second", reply.Traffic?.Down ?? 0);
         json.WriteEndObject();
+        if (reply.Traffic?.Relay is { } relay) WriteRelay(json, relay);
         json.WriteObjects("fetches", reply.Fetches, (item, fetch) =>
         {
             item.WriteString("name", fetch.Name);
@@ -54,6 +57,17 @@ internal static class StatusJsonFields
             item.WriteTime("expected_at", fetch.ExpectedMs);
             item.WriteOptional("waits_for", fetch.WaitsFor);
         });
+    }
+
+    private static void WriteRelay(Utf8JsonWriter json, RelayInfo relay)
+    {
+        json.WriteStartObject("relay");
+        json.WriteBoolean("offered", relay.Offered);
+        json.WriteNumber("circuits", relay.Circuits);
+        json.WriteNumber("bytes_per_second", relay.Rate);
+        json.WriteNumber("limit_bytes_per_second", relay.RateLimit);
+        json.WriteNumber("month_bytes", relay.MonthBytes);
+        json.WriteEndObject();
     }
 
     private static void WriteAudits(Utf8JsonWriter json, AuditInfo? audits)

@@ -21,10 +21,12 @@ internal static class StatusSummaryPrinter
         if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
         text.Line();
         text.Fact("Your disk", FormatDisk(reply));
-        text.Fact("Now", FormatActivity(reply));
+        text.Fact("Now", FormatActivity(reply, diagnostics));
         foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("Fetching", FormatFetch(fetch, clock));
         if (reply.Fetches.Count > MaxFetches)
             text.Fact("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+        if (reply.Limits?.Monthly is { } month) text.Fact("This month", TrafficFormatter.FormatMonth(month));
+        if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Fact("Relay", relay);
         text.Fact("Network", FormatNetwork(reply));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
@@ -70,10 +72,13 @@ internal static class StatusSummaryPrinter
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
         donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
 
-    private static string FormatActivity(StatusReply reply)
+    private static string FormatActivity(StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics)
     {
+        // The command in the diagnostic's remedy includes the user's --state.
+        string GetRemedy(PauseReasonInfo reason) =>
+            diagnostics.FirstOrDefault(t => t.Name == "paused" && t.About == reason.Name)?.Remedy ?? reason.Remedy;
         if (reply.Paused.Count > 0)
-            return string.Join("; ", reply.Paused.Select(reason => $"paused {reason.Text}: {reason.Remedy}"));
+            return string.Join("; ", reply.Paused.Select(reason => $"paused {reason.Text}: {GetRemedy(reason)}"));
         var (up, down) = (reply.Traffic?.Up ?? 0, reply.Traffic?.Down ?? 0);
         return (up >= MinBytesPerSecond, down >= MinBytesPerSecond) switch
         {

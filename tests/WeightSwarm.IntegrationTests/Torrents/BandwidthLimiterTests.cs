@@ -52,7 +52,8 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         var clock = new Clock(TimeProvider.System);
         var settings = new LiveSettings(
             NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
-        using var bandwidth = new BandwidthLimiter(host, store, settings, clock);
+        var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
+        using var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
         await bandwidth.SetAsync(RateLimitSchedule.Unlimited.With(new RateLimitRule([], null, Limit)), default);
         await using var guest = await CreateEngineAsync();
         using var membership = await bandwidth.JoinAsync(guest, default);
@@ -66,6 +67,38 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         foreach (var (engine, key) in engines.Zip(keys))
             await engine.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, seeder.ListenPort), default);
         AssertWithinLimit(await MeasureAsync(engines, keys, () => bandwidth.ApplyAsync(default)));
+    }
+
+    [Fact]
+    public async Task Consumer_ThatJoinsRepeatedly_IsCountedOnceUntilItLeaves()
+    {
+        var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
+        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory());
+        using var store = NodeStore.Open(_folder, TimeProvider.System);
+        var clock = new Clock(TimeProvider.System);
+        var settings = new LiveSettings(
+            NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
+        var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
+        using var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
+        var consumer = new CountingConsumer();
+
+        for (var round = 1; round <= 3; round++)
+        {
+            using (await bandwidth.JoinAsync(consumer, default))
+            using (await bandwidth.JoinAsync(consumer, default))
+                consumer.Bytes += 100;
+            Assert.Equal(round * 200, monthly.GetUsage().Bytes);
+        }
+    }
+
+    private sealed class CountingConsumer : IBandwidthConsumer
+    {
+        public long Bytes { get; set; }
+
+        public Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation) =>
+            Task.FromResult((Bytes, Bytes));
+
+        public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation) => Task.CompletedTask;
     }
 
     private void AssertWithinLimit((long Bytes, double Seconds) measured)

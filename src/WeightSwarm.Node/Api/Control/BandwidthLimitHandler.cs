@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
@@ -7,29 +8,33 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
-internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwidth)
+internal sealed class BandwidthLimitHandler(
+    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, TransferPauseLoop pausing)
 {
     private const ulong MinRate = SettingValueType.MinRate;
 
     private const int MaxRules = 64;
 
     public Task<LimitsReply> ShowLimitsAsync(ShowLimitsRequest request, CancellationToken cancellation) =>
-        Task.FromResult(BuildReply());
+        BuildReplyAsync(cancellation);
 
     public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
     {
-        if (!request.HasUp && !request.HasDown)
-            throw ControlException.Usage("no-rate", "no rate given: use --up RATE, --down RATE, or both");
+        var hasRate = request.HasUp || request.HasDown;
+        if (!hasRate && !request.HasMonthly)
+            throw ControlException.Usage(
+                "no-rate", "no rate given: use --up RATE, --down RATE, or both, or --monthly SIZE");
+        if (request.HasMonthly) ValidateMonthly(request, hasRate);
         var rule = new RateLimitRule(
             [.. request.When.Select(ParseWindow).Distinct()],
             request.HasUp ? ValidateRate(request.Up, "up") : null,
             request.HasDown ? ValidateRate(request.Down, "down") : null);
-        var schedule = bandwidth.Commanded.With(rule);
+        var schedule = hasRate ? bandwidth.Commanded.With(rule) : bandwidth.Commanded;
         if (schedule.Rules.Length > MaxRules)
             throw ControlException.Usage(
                 "too-many-rules", $"there are already {MaxRules} rules: remove some with `limits clear`");
-        await bandwidth.SetAsync(schedule, cancellation);
-        return BuildReply();
+        if (request.HasMonthly) monthly.SetCommandedCap((long)request.Monthly);
+        return await ApplyAsync(schedule, cancellation);
     }
 
     public async Task<LimitsReply> ClearLimitsAsync(ClearLimitsRequest request, CancellationToken cancellation)
@@ -48,14 +53,24 @@ internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwi
                             "for these times; `weightswarm config show` shows where it is defined"
                         : $"there is no rule for '{when}'; `weightswarm limits` lists them");
         }
-        else kept = [];
-        await bandwidth.SetAsync(new RateLimitSchedule(kept), cancellation);
-        return BuildReply();
+        else
+        {
+            kept = [];
+            monthly.SetCommandedCap(null);
+        }
+        return await ApplyAsync(new RateLimitSchedule(kept), cancellation);
     }
 
-    private LimitsReply BuildReply()
+    private async Task<LimitsReply> ApplyAsync(RateLimitSchedule schedule, CancellationToken cancellation)
     {
-        var reply = new LimitsReply { InForce = GetLimitsInForce() };
+        await bandwidth.SetAsync(schedule, cancellation);
+        await pausing.ApplyAsync(cancellation);
+        return await BuildReplyAsync(cancellation);
+    }
+
+    private async Task<LimitsReply> BuildReplyAsync(CancellationToken cancellation)
+    {
+        var reply = new LimitsReply { InForce = await GetLimitsInForceAsync(cancellation) };
         var commanded = bandwidth.Commanded.Rules;
         foreach (var rule in bandwidth.Schedule.Rules)
         {
@@ -66,8 +81,9 @@ internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwi
         return reply;
     }
 
-    public LimitsInForce GetLimitsInForce()
+    public async Task<LimitsInForce> GetLimitsInForceAsync(CancellationToken cancellation)
     {
+        var usage = await bandwidth.CountTrafficAsync(cancellation);
         var decision = bandwidth.GetCurrentDecision();
         return new LimitsInForce
         {
@@ -76,6 +92,12 @@ internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwi
             When = decision.When,
             NextChangeMs = (ulong)(decision.NextChange?.ToUnixTimeMilliseconds() ?? 0),
             TimeZone = clock.Time.LocalTimeZone.Id,
+            Monthly = new MonthlyTrafficInfo
+            {
+                Bytes = (ulong)usage.Bytes,
+                CapBytes = (ulong)usage.CapBytes,
+                ResetsMs = (ulong)usage.ResetsAt.ToUnixTimeMilliseconds(),
+            },
         };
     }
 
@@ -92,6 +114,16 @@ internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwi
         ?? throw ControlException.Usage(
             "bad-when",
             $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
+
+    private static void ValidateMonthly(SetLimitsRequest request, bool hasRate)
+    {
+        if (request.Monthly > long.MaxValue)
+            throw ControlException.Usage(
+                "bad-size", $"--monthly {request.Monthly} bytes is out of range: use a size such as 1TB, or unlimited");
+        if (request.When.Count > 0 && !hasRate)
+            throw ControlException.Usage(
+                "bad-when", $"--when '{request.When[0]}' applies only to --up and --down: use --monthly without it");
+    }
 
     private static int ValidateRate(ulong rate, string direction)
     {

@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
-    LiveSettings settings, BandwidthLimiter bandwidth, DonatedFolderConfigApplier donations)
+    LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
+    DonatedFolderConfigApplier donations)
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
@@ -30,6 +31,12 @@ internal sealed class ConfigCommandHandler(
         foreach (var value in bandwidth.Commanded.Rules.SelectMany(ToSettingValues))
             if (value.Setting.IsRepeated) reply.Settings.Add(SettingMapper.Map(value));
             else Replace(reply, value, (info, written) => info.Overruled = written);
+        if (monthly.CommandedCap is { } cap)
+        {
+            var text = cap == 0 ? "unlimited" : ByteSize.Format(cap);
+            var value = new SettingValue(SettingTable.MonthlyTraffic, -1, [cap], text, _limits);
+            Replace(reply, value, (info, written) => info.Overruled = written.Value.Length > 0 ? written : null);
+        }
         foreach (var section in settings.Latest.GetItems(SettingTable.DonationSize.Section))
             AddDonationState(reply, section);
         return reply;

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
     SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
-    ReplicaTable table)
+    ReplicaTable table, MonthlyTrafficCounter traffic)
 {
     private const int MaxGlobs = 1024;
 
@@ -22,6 +23,10 @@ internal sealed class RestoreHandler(
     {
         var started = clock.Now;
         CheckRestore(request);
+        if (!request.Verify && traffic.GetUsage().IsCapReached)
+            await responseStream.WriteAsync(
+                new RestoreEvent { Progress = new V1.RestoreProgress { Phase = TrafficFormatter.OverCapPhase } },
+                cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         var entry = await FindEntryAsync(request, cancellation);

@@ -21,7 +21,7 @@ internal sealed class StatusHandler(
     public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
     {
         var reply = daemon.Describe();
-        reply.Limits = limits.GetLimitsInForce();
+        reply.Limits = await limits.GetLimitsInForceAsync(cancellation);
         reply.Paused.AddRange(pausing.ListReasons());
         reply.Donations.AddRange(donations.ListDonations());
         var found = await diagnostics.CheckAsync(cancellation);

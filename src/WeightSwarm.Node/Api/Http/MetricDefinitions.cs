@@ -42,6 +42,17 @@ internal static class MetricDefinitions
         ProofRead = new("weightswarm_proof_read_bytes_total", "bytes",
             "read from disk for audits by other nodes");
 
+    /// <summary>Monthly traffic and relay metrics.</summary>
+    public static readonly MetricDefinition
+        MonthTraffic = new("weightswarm_month_traffic_bytes", "bytes", "uploaded and downloaded this calendar month"),
+        MonthCap = new("weightswarm_month_traffic_cap_bytes", "bytes", "the monthly traffic cap; 0 if there is none"),
+        RelayOffered = new("weightswarm_relay_offered", "0 or 1", "whether this node relays for other members"),
+        RelayCircuits = new("weightswarm_relay_circuits", "count", "connections being relayed"),
+        RelayRate = new("weightswarm_relay_bytes_per_second", "bytes/s", "current rate of relayed data"),
+        RelayLimit = new("weightswarm_relay_limit_bytes_per_second", "bytes/s",
+            "the limit on that rate; 0 if there is none"),
+        RelayMonth = new("weightswarm_relay_month_bytes", "bytes", "relayed this calendar month");
+
     /// <summary>All metrics, in output order.</summary>
     public static ImmutableArray<MetricDefinition> All { get; } =
     [
@@ -49,5 +60,6 @@ internal static class MetricDefinitions
         Models, MinCopies, Nodes, Peers,
         Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
         Received, Sent, ProofRead,
+        MonthTraffic, MonthCap, RelayOffered, RelayCircuits, RelayRate, RelayLimit, RelayMonth,
     ];
 }

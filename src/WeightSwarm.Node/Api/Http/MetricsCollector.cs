@@ -5,6 +5,7 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -15,7 +16,8 @@ namespace WeightSwarm.Node.Api.Http;
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica,
-    ScrubProgressTracker scrub, LatestDiagnostics diagnostics, WorkPauseGate gate, Clock clock)
+    ScrubProgressTracker scrub, LatestDiagnostics diagnostics, WorkPauseGate gate, BandwidthLimiter bandwidth,
+    TrafficMeter traffic, RelayStatistics relay, LiveSettings settings, Clock clock)
 {
     /// <summary>Returns all metrics in the text exposition format.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
@@ -41,7 +43,22 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));
         page.Add(MetricDefinitions.Sent, counters.GetValueOrDefault("net.sent_payload_bytes"));
         page.Add(MetricDefinitions.ProofRead, replica.BytesProved);
+        await AddTrafficAsync(page, cancellation);
         return page.ToString();
+    }
+
+    private async Task AddTrafficAsync(PrometheusTextBuilder page, CancellationToken cancellation)
+    {
+        var usage = await bandwidth.CountTrafficAsync(cancellation);
+        page.Add(MetricDefinitions.MonthTraffic, usage.Bytes);
+        page.Add(MetricDefinitions.MonthCap, usage.CapBytes);
+        page.Add(MetricDefinitions.RelayOffered, relay.IsOffered ? 1 : 0);
+        page.Add(MetricDefinitions.RelayCircuits, relay.Circuits);
+        // Measuring a rate can take 400 ms.
+        page.Add(
+            MetricDefinitions.RelayRate, relay.Circuits == 0 ? 0 : (await traffic.GetRatesAsync(cancellation)).Relayed);
+        page.Add(MetricDefinitions.RelayLimit, settings.Latest.Get<int>(SettingTable.RelayRate));
+        page.Add(MetricDefinitions.RelayMonth, usage.RelayedBytes);
     }
 
     private static int CountSlices(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;

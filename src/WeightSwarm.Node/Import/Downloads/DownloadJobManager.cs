@@ -6,6 +6,7 @@ using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -51,7 +52,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     public DownloadJobManager(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins,
         ModelAdder adder, SwarmCoreWorkQueue inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
-        WorkPauseGate gate,
+        WorkPauseGate gate, MonthlyTrafficCounter traffic,
         GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
         : base(failure)
     {
@@ -59,7 +60,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         _log = logs.CreateLogger<DownloadJobManager>();
         _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
         (_torrents, _identical, _gate, _commits) = (torrents, identical, gate, commits);
-        _run = new DownloadJobRunner(options, store, ledger, origins, adder, torrents, identical, clock);
+        _run = new DownloadJobRunner(options, store, ledger, origins, adder, torrents, identical, traffic, clock);
     }
 
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
@@ -357,7 +358,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         while (true)
         {
-            if (_gate.Reasons is [var reason, ..]) job.Progress.SetWaiting($"paused {reason.Description}");
+            if (_gate.Reasons is [var reason, ..])
+                job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
             await _gate.WaitUntilOpenAsync(cancellation);
             using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _gate.PauseToken);
             try

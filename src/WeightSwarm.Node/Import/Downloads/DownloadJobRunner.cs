@@ -4,6 +4,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
 internal sealed class DownloadJobRunner(
     DaemonOptions options, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins, ModelAdder adder,
-    TorrentDownloader torrents, IdenticalFileFinder identical, Clock clock)
+    TorrentDownloader torrents, IdenticalFileFinder identical, MonthlyTrafficCounter traffic, Clock clock)
 {
     private const string DonationReturnedCode = "donation-returned";
     private const int MaxChangedRetries = 3;
@@ -191,8 +192,9 @@ internal sealed class DownloadJobRunner(
             model.Files.Length > 1);
         using var check = new DownloadVerifier(store.Ingest, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
+        var source = new OriginRangeDownloader(http, clock) { OnReceived = traffic.Add };
         var download = new ModelDownload(
-            model, folder, files, origins.GetServer(origin), new OriginRangeDownloader(http, clock), log, check,
+            model, folder, files, origins.GetServer(origin), source, log, check,
             () => origins.Timings, clock, job.Progress, () => CheckDonation(job));
         var missing = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
         var reservation = await ReserveAsync(job, missing, cancellation);

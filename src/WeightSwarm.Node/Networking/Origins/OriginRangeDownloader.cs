@@ -50,6 +50,12 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
     private const int BufferBytes = 64 << 10;
 
     /// <summary>
+    /// Called with the size of each block that <see cref="CopyAsync"/> receives. A web seed leaves it unset, because
+    /// its torrent engine counts the same bytes.
+    /// </summary>
+    public Action<long>? OnReceived { get; init; }
+
+    /// <summary>
     /// Makes one range request, within the server's concurrency limit, and passes the bytes and their file offset to
     /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
     /// range is incomplete.
@@ -71,6 +77,7 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
                 (var read, error) =
                     await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
                 if (error is not null) break;
+                OnReceived?.Invoke(read);
                 if (skip > 0) skip -= read;
                 else (isWanted, at) = (await write(buffer.AsMemory(0, read), at), at + read);
             }

@@ -5,8 +5,8 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
 internal sealed partial class TransferPauseLoop(
-    WorkPauseGate gate, TorrentEngineHost engine, Clock clock, BackgroundFailureHandler failure,
-    ILogger<TransferPauseLoop> log)
+    WorkPauseGate gate, TorrentEngineHost engine, MonthlyTrafficCounter traffic, Clock clock,
+    BackgroundFailureHandler failure, ILogger<TransferPauseLoop> log)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
@@ -36,9 +36,17 @@ internal sealed partial class TransferPauseLoop(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_interval, clock.Time);
-        do await ApplyAsync(stopping);
-        while (await timer.WaitForNextTickAsync(stopping));
+        while (true)
+        {
+            // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
+            var capReached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            void Wake() => capReached.TrySetResult();
+            traffic.CapReached += Wake;
+            await ApplyAsync(stopping);
+            await Task.WhenAny(capReached.Task, Task.Delay(_interval, clock.Time, stopping));
+            traffic.CapReached -= Wake;
+            stopping.ThrowIfCancellationRequested();
+        }
     }
 
     protected override void Dispose(bool disposing)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -6,24 +7,31 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Applies the owner's rate limits across all torrent engines: the daemon's own and the temporary ones that restore
-/// models. Times of day are in the machine's time zone. Thread-safe.
+/// Applies the owner's rate limits across all consumers of bandwidth, such as the daemon's torrent engine and the
+/// temporary ones, and adds their traffic to the monthly total. Times of day are in the machine's time zone.
+/// Thread-safe.
 /// </summary>
 internal sealed class BandwidthLimiter : IDisposable
 {
+    private static readonly TimeSpan _countInterval = TimeSpan.FromSeconds(5), _leaveTimeout = TimeSpan.FromSeconds(2);
+
     private readonly SemaphoreSlim _applyLock = new(1, 1);
     private readonly SemaphoreSlim _wakeSignal = new(0, 1);
     private readonly Lock _lock = new();
     private readonly NodeStore _store;
     private readonly LiveSettings _settings;
     private readonly Clock _clock;
+    private readonly MonthlyTrafficCounter _monthly;
     private readonly List<LimitedConsumer> _members;
+    // Outlives a membership, because a consumer may join again with the same counters.
+    private readonly ConditionalWeakTable<IBandwidthConsumer, CountedBytes> _counted = [];
     private RateLimitSchedule? _commanded;
 
-    public BandwidthLimiter(TorrentEngineHost host, NodeStore store, LiveSettings settings, Clock clock)
+    public BandwidthLimiter(
+        TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
     {
-        (_store, _settings, _clock) = (store, settings, clock);
-        _members = [new LimitedConsumer(new EngineBandwidth(host.Engine))];
+        (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
+        _members = [new LimitedConsumer(new EngineBandwidth(host.Engine), new CountedBytes(monthly))];
         settings.Changed += Wake;
     }
 
@@ -62,34 +70,56 @@ internal sealed class BandwidthLimiter : IDisposable
     public Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation) =>
         JoinAsync(new EngineBandwidth(engine), cancellation);
 
-    /// <summary>Makes a consumer share the rate limits with the others until the result is disposed of.</summary>
+    /// <summary>
+    /// Makes a consumer share the rate limits with the others, and counts its traffic, until the result is disposed of.
+    /// Disposal reads the consumer's byte counts a last time, so it must come before the consumer is closed. A
+    /// consumer that joins again must be the same object, or its earlier traffic is counted twice.
+    /// </summary>
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
-        var member = new LimitedConsumer(consumer);
+        var member = new LimitedConsumer(consumer, _counted.GetValue(consumer, _ => new CountedBytes(_monthly)));
         lock (_lock) _members.Add(member);
         Wake();
-        await ApplyAsync(cancellation);
+        try
+        {
+            await ApplyAsync(cancellation);
+        }
+        catch
+        {
+            Leave(member);
+            throw;
+        }
         return new Membership(this, member);
     }
 
-    /// <summary>Applies the current rate limits, dividing them among the torrent engines.</summary>
+    /// <summary>Brings the monthly total up to date and returns it.</summary>
+    public async Task<MonthlyUsage> CountTrafficAsync(CancellationToken cancellation)
+    {
+        foreach (var member in GetMembers()) await member.CountAsync(cancellation);
+        _monthly.SaveIfDue();
+        return _monthly.GetUsage();
+    }
+
+    /// <summary>Applies the current rate limits, dividing them among the consumers.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _applyLock.WaitAsync(cancellation);
         try
         {
-            var limits = GetCurrentDecision().Limits;
-            LimitedConsumer[] members;
-            lock (_lock) members = [.. _members];
-            if (members.Length > 1)
-                foreach (var member in members)
-                    await member.MeasureAsync(_clock, cancellation);
+            var members = GetMembers();
+            foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
+            _monthly.SaveIfDue();
+            var usage = _monthly.GetUsage();
+            // At the cap, the pause stops all transfers except the owner's restores, which must not crawl.
+            var limits = Restrict(GetCurrentDecision().Limits, usage.IsCapReached ? 0 : usage.MaxRate);
             var ups = RateLimitAllocator.Compute(
                 limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Assigned.Up)]);
             var downs = RateLimitAllocator.Compute(
                 limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Assigned.Down)]);
             // Lower limits before raising others, so that the sum never exceeds the total.
-            var shares = members.Select((m, i) => (Member: m, Share: new RateLimits(ups[i], downs[i])));
+            // The daemon's own engine, which is first, stays slow at the cap in case the pause has not reached it yet.
+            var shares = members.Select((m, i) =>
+                (Member: m, Share: Restrict(new RateLimits(ups[i], downs[i]), i == 0 ? usage.MaxRate : 0)));
             foreach (var (member, share) in shares.OrderByDescending(s => Shrinks(s.Member.Assigned, s.Share)))
                 await member.AssignAsync(share, cancellation);
         }
@@ -99,13 +129,15 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>Waits until the rate limits are due for an update: at most 1 s if engines share them.</summary>
+    /// <summary>
+    /// Waits until the rate limits and the monthly total are due for an update: at most 1 s if consumers share the
+    /// limits or the monthly cap is near.
+    /// </summary>
     internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
-        var wait = maxWait;
-        lock (_lock)
-            if (_members.Count > 1)
-                wait = TimeSpan.FromSeconds(1);
+        var wait = maxWait < _countInterval ? maxWait : _countInterval;
+        if (GetMembers().Length > 1 || _monthly.GetUsage() is { MaxRate: > 0, IsCapReached: false })
+            wait = TimeSpan.FromSeconds(1);
         if (GetCurrentDecision().NextChange is { } change && change - _clock.Time.GetUtcNow() < wait)
             wait = change - _clock.Time.GetUtcNow();
         if (wait < TimeSpan.FromMilliseconds(10)) wait = TimeSpan.FromMilliseconds(10);
@@ -128,10 +160,18 @@ internal sealed class BandwidthLimiter : IDisposable
         _wakeSignal.Dispose();
     }
 
+    private static RateLimits Restrict(RateLimits limits, int maxRate) => new(
+        IsLess(maxRate, limits.Up) ? maxRate : limits.Up, IsLess(maxRate, limits.Down) ? maxRate : limits.Down);
+
     private static bool Shrinks(RateLimits before, RateLimits after) =>
         IsLess(after.Down, before.Down) || IsLess(after.Up, before.Up);
 
     private static bool IsLess(int after, int before) => after != 0 && (before == 0 || after < before);
+
+    private LimitedConsumer[] GetMembers()
+    {
+        lock (_lock) return [.. _members];
+    }
 
     private void Wake()
     {
@@ -143,6 +183,8 @@ internal sealed class BandwidthLimiter : IDisposable
     private void Leave(LimitedConsumer member)
     {
         lock (_lock) _members.Remove(member);
+        // Blocks, because the caller closes the consumer next. An engine replies within milliseconds.
+        Task.WaitAny([member.CountAsync(CancellationToken.None)], _leaveTimeout);
         Wake();
     }
 
@@ -151,8 +193,26 @@ internal sealed class BandwidthLimiter : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
+    /// <summary>The part of a consumer's byte counts that is already in the monthly total. Thread-safe.</summary>
+    private sealed class CountedBytes(MonthlyTrafficCounter monthly)
+    {
+        private readonly Lock _lock = new();
+        private long _bytes;
+
+        public void AdvanceTo(long bytes)
+        {
+            lock (_lock)
+            {
+                // Concurrent readings may arrive out of order.
+                if (bytes <= _bytes) return;
+                monthly.Add(bytes - _bytes);
+                _bytes = bytes;
+            }
+        }
+    }
+
     /// <summary>A consumer with its share of the rate limits and its recently measured transfer rates.</summary>
-    private sealed class LimitedConsumer(IBandwidthConsumer consumer)
+    private sealed class LimitedConsumer(IBandwidthConsumer consumer, CountedBytes counted)
     {
         private (long Up, long Down, long Ms)? _last;
 
@@ -160,24 +220,36 @@ internal sealed class BandwidthLimiter : IDisposable
         public long UpRate { get; private set; }
         public long DownRate { get; private set; }
 
-        public async Task MeasureAsync(Clock clock, CancellationToken cancellation)
+        /// <summary>Adds new traffic to the monthly total, and returns the byte counts; null once closed.</summary>
+        public async Task<(long Up, long Down)?> CountAsync(CancellationToken cancellation)
         {
             try
             {
                 var (up, down) = await consumer.GetByteCountsAsync(cancellation);
-                var now = clock.Now.MonotonicMs;
-                if (_last is { } last && now > last.Ms)
-                {
-                    UpRate = (up - last.Up) * 1000 / (now - last.Ms);
-                    DownRate = (down - last.Down) * 1000 / (now - last.Ms);
-                }
-                _last = (up, down, now);
+                counted.AdvanceTo(up + down);
+                return (up, down);
             }
             catch (ObjectDisposedException)
             {
                 // A restore has just ended and its engine is closed.
-                (UpRate, DownRate) = (0, 0);
+                return null;
             }
+        }
+
+        public async Task MeasureAsync(Clock clock, CancellationToken cancellation)
+        {
+            if (await CountAsync(cancellation) is not var (up, down))
+            {
+                (UpRate, DownRate) = (0, 0);
+                return;
+            }
+            var now = clock.Now.MonotonicMs;
+            if (_last is { } last && now > last.Ms)
+            {
+                UpRate = (up - last.Up) * 1000 / (now - last.Ms);
+                DownRate = (down - last.Down) * 1000 / (now - last.Ms);
+            }
+            _last = (up, down, now);
         }
 
         public async Task AssignAsync(RateLimits share, CancellationToken cancellation)

@@ -3,11 +3,12 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Upload and download rates of model data, in bytes per second.</summary>
-internal readonly record struct TrafficRates(long Up, long Down);
+/// <summary>Upload and download rates of model data, and the rate of relayed data, in bytes per second.</summary>
+internal readonly record struct TrafficRates(long Up, long Down, long Relayed);
 
 /// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
-internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Clock clock) : IDisposable
+internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayStatistics relay, Clock clock)
+    : IDisposable
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
     // Range of intervals between two readings that gives a meaningful current rate.
@@ -17,7 +18,7 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Cloc
     private Reading? _earlier;
     private long _savedBytes;
 
-    private sealed record Reading(long Up, long Down, long Ms);
+    private sealed record Reading(long Up, long Down, long Relayed, long Ms);
 
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)
     {
@@ -34,7 +35,9 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Cloc
             var (before, ms) = (_earlier, Math.Max(1, now.Ms - _earlier.Ms));
             // Concurrent callers share the earlier reading, so replace it only once it is old enough.
             if (ms > 4 * MinMs) _earlier = now;
-            return new TrafficRates((now.Up - before.Up) * 1000 / ms, (now.Down - before.Down) * 1000 / ms);
+            return new TrafficRates(
+                (now.Up - before.Up) * 1000 / ms, (now.Down - before.Down) * 1000 / ms,
+                (now.Relayed - before.Relayed) * 1000 / ms);
         }
         finally
         {
@@ -67,6 +70,6 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Cloc
     {
         var counters = await host.Engine.GetCountersAsync(cancellation);
         return new Reading(
-            counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received), clock.Now.MonotonicMs);
+            counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received), relay.Bytes, clock.Now.MonotonicMs);
     }
 }

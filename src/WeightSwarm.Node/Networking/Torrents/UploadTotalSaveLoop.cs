@@ -2,8 +2,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Saves the node's total upload periodically and at shutdown.</summary>
-internal sealed class UploadTotalSaveLoop(TrafficMeter traffic, Clock clock, BackgroundFailureHandler failure)
+/// <summary>Saves the node's total upload and monthly traffic periodically and at shutdown.</summary>
+internal sealed class UploadTotalSaveLoop(
+    TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, Clock clock,
+    BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {
     // Each save may wake a sleeping disk.
@@ -14,12 +16,19 @@ internal sealed class UploadTotalSaveLoop(TrafficMeter traffic, Clock clock, Bac
         using var timer = new PeriodicTimer(_interval, clock.Time);
         try
         {
-            do await traffic.SaveAsync(stopping);
+            do await SaveAsync(stopping);
             while (await timer.WaitForNextTickAsync(stopping));
         }
         finally
         {
-            await traffic.SaveAsync(CancellationToken.None);
+            await SaveAsync(CancellationToken.None);
         }
+    }
+
+    private async Task SaveAsync(CancellationToken cancellation)
+    {
+        await bandwidth.CountTrafficAsync(cancellation);
+        monthly.Save();
+        await traffic.SaveAsync(cancellation);
     }
 }

@@ -45,6 +45,7 @@ internal sealed class NodeStore : IDisposable
         Drain = new NodeDrainRequestStore(database);
         Pause = new NodePauseRequestStore(database);
         UploadTotal = new UploadTotalStore(database);
+        MonthlyTraffic = new MonthlyTrafficStore(database);
         Shortages = new FreeSpaceShortageStore(database);
         Declines = new DeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
@@ -129,6 +130,9 @@ internal sealed class NodeStore : IDisposable
     public NodePauseRequestStore Pause { get; }
 
     public UploadTotalStore UploadTotal { get; }
+
+    public MonthlyTrafficStore MonthlyTraffic { get; }
+
     /// <summary>How long each of the owner's volumes has been short of free space.</summary>
     public FreeSpaceShortageStore Shortages { get; }
     /// <summary>The owner's rules for which models not to host.</summary>

@@ -1,4 +1,7 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
@@ -25,10 +28,16 @@ internal static class TransferActivitySection
             <p class="small">{(node.Fetches.Count <= MaxFetches ? ""
                 : $"And {node.Fetches.Count - MaxFetches} more.")}</p>
             <p class="small">{DescribeLimits(node.Limits, now)}</p>
+            {(node.Limits?.Monthly is not { } month ? Html.None
+                : Html.Of($"<p class=\"small\">This month: {TrafficFormatter.FormatMonth(month)}.</p>"))}
+            {(TrafficFormatter.FormatRelay(node.Traffic?.Relay) is not { } relay ? Html.None
+                : Html.Of($"<p class=\"small\">Relay: {relay}.</p>"))}
             {(paused is null
                 ? change.Form(
                     "pause", "Pause for an hour", "weightswarm pause 1h",
                     DashboardActionControls.Hidden("seconds", $"{Hour}"))
+                : paused.Name == MonthlyCapPauseSource.Name
+                    ? Html.Of($"<p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(paused.Remedy))}.</p>")
                 : change.Button("resume", "Resume now", "weightswarm resume"))}
             </section>
             """);

@@ -1,0 +1,163 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>This month's traffic and its cap.</summary>
+/// <param name="Bytes">Bytes uploaded and downloaded.</param>
+/// <param name="RelayedBytes">Bytes forwarded for other nodes, each counted once.</param>
+/// <param name="CapBytes">The cap; 0 if there is none.</param>
+/// <param name="ResetsAt">The start of next month, in local time.</param>
+internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes, DateTimeOffset ResetsAt)
+{
+    private const long MinTailRate = 16_000, MaxTailRate = 2_000_000;
+
+    public bool IsCapReached => CapBytes > 0 && Bytes >= CapBytes;
+
+    /// <summary>
+    /// The highest rate in each direction, in bytes per second, at which the cap is not overshot between two
+    /// measurements a second apart; 0 if no limit is needed. It allows for libtorrent's bursts of three seconds' quota,
+    /// and has a minimum so that the cap is reached in finite time.
+    /// </summary>
+    public int MaxRate => CapBytes == 0 || (CapBytes - Bytes) / 4 >= int.MaxValue ? 0
+        : (int)Math.Max((CapBytes - Bytes) / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));
+}
+
+/// <summary>
+/// Counts the traffic of the calendar month in local time, across restarts. If the clock moves to another month and
+/// later returns, the total is restored, including the traffic in between. Thread-safe.
+/// </summary>
+internal sealed class MonthlyTrafficCounter
+{
+    // Each save may wake a sleeping disk, so small amounts wait for the periodic one.
+    private const long MinUnsavedBytes = 1_000_000, MinSaveIntervalMs = 10_000;
+    private const long DayMs = 86_400_000;
+
+    private readonly Lock _lock = new(), _saveLock = new();
+    private readonly MonthlyTrafficStore _store;
+    private readonly LiveSettings _settings;
+    private readonly RelayStatistics _relay;
+    private readonly Clock _clock;
+    private MonthlyTrafficState _state, _saved;
+    private long? _commandedCap;
+    private long _relayedBytes, _savedMs;
+
+    public MonthlyTrafficCounter(NodeStore store, LiveSettings settings, RelayStatistics relay, Clock clock)
+    {
+        (_store, _settings, _relay, _clock) = (store.MonthlyTraffic, settings, relay, clock);
+        _commandedCap = _store.GetCap();
+        _state = _saved = _store.Get()
+            ?? new MonthlyTrafficState(new MonthTraffic(GetMonth(clock.Time.GetLocalNow()), 0, 0), null, 0);
+    }
+
+    /// <summary>Raised on the caller of <see cref="Add"/> when its bytes take the total to the cap.</summary>
+    public event Action? CapReached;
+
+    /// <summary>The cap in bytes set by command, which overrides the setting: 0 for none, null if unset.</summary>
+    public long? CommandedCap
+    {
+        get
+        {
+            lock (_lock) return _commandedCap;
+        }
+    }
+
+    private long Cap => _commandedCap ?? _settings.Latest.GetAll<long>(SettingTable.MonthlyTraffic).FirstOrDefault();
+
+    public MonthlyUsage GetUsage()
+    {
+        lock (_lock)
+        {
+            var now = Update(0);
+            var next = now.Year == 9999 ? now.Date : new DateTime(now.Year, now.Month, 1).AddMonths(1);
+            return new MonthlyUsage(
+                _state.Current.Bytes, _state.Current.RelayedBytes, Cap,
+                new DateTimeOffset(next, _clock.Time.LocalTimeZone.GetUtcOffset(next)));
+        }
+    }
+
+    /// <summary>Durably replaces <see cref="CommandedCap"/>.</summary>
+    public void SetCommandedCap(long? bytes)
+    {
+        lock (_saveLock)
+        {
+            _store.SaveCap(bytes);
+            lock (_lock) _commandedCap = bytes;
+        }
+    }
+
+    /// <summary>Counts bytes that were uploaded or downloaded.</summary>
+    public void Add(long bytes)
+    {
+        lock (_lock)
+        {
+            Update(bytes);
+            var (cap, total) = (Cap, _state.Current.Bytes);
+            if (cap == 0 || total < cap || total - bytes >= cap) return;
+        }
+        CapReached?.Invoke();
+    }
+
+    /// <summary>Saves the total if a crash would otherwise lose a significant amount.</summary>
+    public void SaveIfDue()
+    {
+        lock (_saveLock)
+        {
+            var usage = GetUsage();
+            var unsaved = Math.Abs(usage.Bytes - _saved.Current.Bytes);
+            var isSignificantForCap = usage.CapBytes > 0
+                && (unsaved > usage.CapBytes / 100 || usage.IsCapReached && _saved.Current.Bytes < usage.CapBytes);
+            if (isSignificantForCap
+                || unsaved >= MinUnsavedBytes && _clock.Now.MonotonicMs - _savedMs >= MinSaveIntervalMs)
+                Save();
+        }
+    }
+
+    /// <summary>Saves the total if it has changed. On a full disk it stays in memory until the next call.</summary>
+    public void Save()
+    {
+        lock (_saveLock)
+        {
+            MonthlyTrafficState state;
+            lock (_lock)
+            {
+                Update(0);
+                state = _state;
+            }
+            if (state == _saved) return;
+            try
+            {
+                _savedMs = _clock.Now.MonotonicMs;
+                _store.Save(state);
+                _saved = state;
+            }
+            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+            {
+                // Transfers and their limits must keep working.
+            }
+        }
+    }
+
+    private static int GetMonth(DateTimeOffset local) => local.Year * 12 + local.Month - 1;
+
+    /// <summary>Moves to the clock's month, then adds the bytes and the relay's. Returns the local time.</summary>
+    private DateTimeOffset Update(long bytes)
+    {
+        var now = _clock.Time.GetLocalNow();
+        var (current, previous, changedMs) = _state;
+        var (month, nowMs) = (GetMonth(now), now.ToUnixTimeMilliseconds());
+        if (month != current.Month)
+            // Only a move forward starts a new total. After a move back, either time may be the wrong one.
+            (current, previous, changedMs) = (
+                previous?.Month == month ? previous
+                : month > current.Month ? new MonthTraffic(month, 0, 0) : current with { Month = month },
+                current, nowMs);
+        // The clock was set back and has stayed there, so next month must start from zero when it really arrives.
+        else if (previous?.Month == month + 1 && nowMs - changedMs > DayMs) previous = null;
+        var relayed = _relay.Bytes - _relayedBytes;
+        _relayedBytes += relayed;
+        _state = new MonthlyTrafficState(current.Add(bytes, relayed), previous?.Add(bytes, relayed), changedMs);
+        return now;
+    }
+}
