@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -25,6 +26,8 @@ internal static class HealthCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = options.Model }, daemon.Unary());
+        for (var i = 0; i < reply.Troubles.Count; i++)
+            reply.Troubles[i] = DiagnosticReport.WithStateOption(session, reply.Troubles[i]);
         session.Print("health", json => WriteJson(json, reply),
             text => new ModelHealthTextReport(reply, session.Terminal.Clock).Write(text));
         return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.BelowThin : ExitCode.Ok;
@@ -35,10 +38,13 @@ internal static class HealthCommand
         json.WriteObjects("models", reply.Models, WriteModel);
         json.WriteStartObject("summary");
         foreach (var risk in _risks) json.WriteNumber(risk, reply.Models.Count(model => model.Risk == risk));
+        if (reply.Models.Count(model => model.Risk == UnreachableHolderFormatter.Risk) is > 0 and var unreachable)
+            json.WriteNumber(UnreachableHolderFormatter.Risk, unreachable);
         json.WriteEndObject();
         if (reply.WatchedByOthers > 0) json.WriteNumber("watched_by_others", reply.WatchedByOthers);
         if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);
         if (reply.CutOff) json.WriteBoolean("cut_off", true);
+        if (reply.Troubles.Count > 0) DiagnosticReport.WriteFields(json, reply.Troubles);
         json.WriteString("basis", reply.Basis);
         LossProbabilityFormatter.WriteLifetime(json, reply.Lifetime);
     }
@@ -64,12 +70,24 @@ internal static class HealthCommand
         json.WriteOptional("extent", model.Extent);
         ModelDependencyFormatter.Write(json, model.Needed);
         json.WriteOptional("wanted_by_nobody", model.WantedByNobody);
+        if (model.StalledBy.Length > 0) json.WriteString("stalled_by", model.StalledBy);
+        if (model.UnreachableHolders.Count > 0) WriteUnreachable(json, model);
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);
         else json.WriteNull("loss_within_a_year");
         if (model.LastDrill is { } drill) TestRestoreReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
         WriteNextCopy(json, model.NextCopy);
         DownloadOriginStatusFormatter.Write(json, model.Origin);
+    }
+
+    private static void WriteUnreachable(Utf8JsonWriter json, ModelHealth model)
+    {
+        json.WriteNumber("slices_unreachable", model.SlicesUnreachable);
+        json.WriteObjects("unreachable_holders", model.UnreachableHolders, (item, holder) =>
+        {
+            item.WriteString("node_id", holder.NodeId);
+            item.WriteString("reason", holder.Reason);
+        });
     }
 
     private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo? next)

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -41,6 +42,7 @@ internal sealed class ModelHealthTextReport
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
+        WriteNetworkProblems(text);
         foreach (var model in _reply.Models)
             MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);
         foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
@@ -50,6 +52,20 @@ internal sealed class ModelHealthTextReport
         if (_reply.WatchedByOthers > 0)
             text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
+    }
+
+    private void WriteNetworkProblems(TextOutput text)
+    {
+        // The remark on a model that cannot be restored has already named its holders.
+        var holders = UnreachableHolderFormatter.ListWithoutPath(_reply.Models.Where(m => m.SlicesUnreachable == 0));
+        if (holders.Count > 0)
+            text.Sentence($"This node cannot reach {UnreachableHolderFormatter.FormatHolders(holders)}: the ports " +
+                "are closed on both sides, and no relay connects them.");
+        foreach (var problem in _reply.Troubles)
+        {
+            text.Line();
+            text.Sentence($"{problem.Text}. {problem.Remedy}.");
+        }
     }
 
     /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
@@ -76,6 +92,7 @@ internal sealed class ModelHealthTextReport
         var summary = (all, unsafeCount) switch
         {
             (0, _) when _reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
+            (0, _) when _reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
             (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
@@ -123,7 +140,10 @@ internal sealed class ModelHealthTextReport
     /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
     private IEnumerable<string> GetRemarks(ModelHealth model)
     {
-        if (GetRisk(model) != "safe") yield return DescribeShortfall(model);
+        if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
+        if (GetRisk(model) != "safe"
+            && (model.Risk != UnreachableHolderFormatter.Risk || model.Counted < model.TargetCopies))
+            yield return DescribeShortfall(model);
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
@@ -146,7 +166,8 @@ internal sealed class ModelHealthTextReport
             return "at least one part is lost. Anyone who has the model can `weightswarm add` it again";
         if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
-            return $"{copies}, and no other node can take one: {model.WantedByNobody}. To add a node, {Invite}";
+            return $"{copies}, and no other node can take one: {model.WantedByNobody}"
+                + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
             ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"

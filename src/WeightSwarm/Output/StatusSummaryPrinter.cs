@@ -28,6 +28,8 @@ internal static class StatusSummaryPrinter
         if (reply.Limits?.Monthly is { } month) text.Fact("This month", TrafficFormatter.FormatMonth(month));
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Fact("Relay", relay);
         text.Fact("Network", FormatNetwork(reply));
+        if (reply.Reach is { UnreachableHolders.Count: > 0 } reach)
+            text.Fact("No path to", UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
         if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");

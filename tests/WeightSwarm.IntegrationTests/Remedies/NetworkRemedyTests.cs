@@ -75,6 +75,43 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyFact("shared-subnet")]
+    [Trait("takes", "long")]
+    public async Task SharedSubnet_CountEachNode()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
+        await rig.Node.AskAsync("network", "set", "--domains", "subnet");
+        var member = rig.Swarm[1];
+        await rig.Swarm.UntilAsync(
+            async () => (await member.AskAsync("status")).GetProperty("network").GetProperty("domains").GetString()
+                == "subnet", "the member to receive the rule");
+        await rig.Swarm.DonateAsync(1, "50MB");
+        var problem = await rig.WaitForAsync("shared-subnet");
+        var health = ReportedProblem.ReadAll((await rig.Node.RunAsync("health")).Json);
+        Assert.Equal(problem.Command, Assert.Single(health).Command);
+        rig.State = member.State;
+        Assert.Empty((await rig.WaitForAsync("shared-subnet")).Command);
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem, holder: member);
+    }
+
+    [RemedyFact("paused")]
+    [Trait("takes", "long")]
+    public async Task MonthlyCap_Raise()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
+        await rig.Swarm.DonateAsync(1, "50MB");
+        await rig.Swarm.WaitUntilHeldAsync(rig.Swarm[1], RemedyRig.Model);
+        await rig.Node.AskAsync("limits", "set", "--monthly", "1MB");
+        var problem = await rig.WaitForAsync("paused");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem, holder: rig.Swarm[1]);
+    }
+
     [RemedyFact("proposals-wait")]
     [Trait("takes", "long")]
     public async Task ProposalsWait_Accept()

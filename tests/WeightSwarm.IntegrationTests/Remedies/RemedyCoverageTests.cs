@@ -16,6 +16,7 @@ public sealed class RemedyCoverageTests
         ["audits-failed"] = "no fixing command: `why` only explains, and other nodes replace the copies",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
+        ["holders-unreachable"] = "no command: the router must be set by hand",
         ["old-version"] = "apt needs a repository with a newer release",
         ["old-daemon"] = "needs a daemon with a lower version number than the command-line program",
         ["too-many-open-files"] = "no fixing command: the owner must raise the limit where the daemon is started",

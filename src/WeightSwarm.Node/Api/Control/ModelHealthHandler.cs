@@ -5,6 +5,8 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -19,7 +21,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
     SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
-    DownloadJobManager jobs)
+    DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
 {
     private const string Basis =
         "counted: the holder has hashed every piece and signed that it holds them, and no audit by this node " +
@@ -32,11 +34,15 @@ internal sealed class ModelHealthHandler(
     {
         var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
         var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
+        var (isFounder, portAdvice) = (network.IsFounder, ports.Text);
         return inbox.QueryNetworkAsync(core =>
         {
             var only = request.Model.Length > 0 ? FindCatalogued(core, request.Model) : (Hash256?)null;
-            var reply = core.View is { } view ? Read(core, view, only, lifetime, lastDrills)
-                : new HealthReply { Basis = Basis };
+            var reach = HolderReachability.FromCore(core);
+            var reply = reach is not null ? Read(core, reach, only, lifetime, lastDrills)
+                : new HealthReply { Basis = Basis, CutOff = !core.Peers.Any() };
+            var causes = FindCauses(reply, reach, only, isFounder, portAdvice);
+            reply.Troubles.AddRange(causes.OfType<Diagnostic>().Select(DiagnosticMapper.Map));
             if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(core, store).Count();
             return reply;
         }, cancellation);
@@ -53,11 +59,25 @@ internal sealed class ModelHealthHandler(
                 $"it");
     }
 
-    private HealthReply Read(
-        SwarmCore core, SwarmView view, Hash256? only, NodeLifetimeEstimate lifetime,
-        Dictionary<Hash256, TestRestoreRecord> lastDrills)
+    /// <summary>Checks for the network problems that explain a reply. Those that do not apply yield null.</summary>
+    private IEnumerable<Diagnostic?> FindCauses(
+        HealthReply reply, HolderReachability? reach, Hash256? only, bool isFounder, string portAdvice)
     {
         var now = clock.Now;
+        if (reply.CutOff || reach?.View.Nodes.Count <= 1 && portAdvice.Length > 0)
+            yield return NetworkDiagnostics.CheckMembership(reach?.View, now, silentMs: long.MaxValue, portAdvice);
+        if (reach is null) yield break;
+        yield return UnreachableHolderDiagnostics.Check(
+            reach, reach.View.Watched.Where(model => only is null || model.Entry.ModelId == only), now, portAdvice);
+        if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
+            yield return SharedSubnetCheck.Check(reach.View, now, isFounder);
+    }
+
+    private HealthReply Read(
+        SwarmCore core, HolderReachability reach, Hash256? only, NodeLifetimeEstimate lifetime,
+        Dictionary<Hash256, TestRestoreRecord> lastDrills)
+    {
+        var (view, now) = (reach.View, clock.Now);
         var isEstimated = view.Policy.Timings == Timings.Real;
         var reply = new HealthReply
         {
@@ -68,11 +88,12 @@ internal sealed class ModelHealthHandler(
         };
         var models = view.Models.ToDictionary(m => m.Entry.ModelId);
         var verified = core.AuditFreshness?.CountMinVerified(view.Watched.Where(IsRequested));
-        var unwanted = new UnplaceableSliceFinder(view, now);
+        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
+        var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = new ModelDependencyMapper(
             core, jobs.Fetching, now, view.Watched.Where(IsRequested).Select(model => model.Entry.Facts?.Related));
         var next = new NextReplicaTimeEstimator(view, now);
-        var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days) : null;
+        var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var health in HealthReport.FromView(view, now).Models)
         {
             var model = models[health.Entry.ModelId];
@@ -80,7 +101,11 @@ internal sealed class ModelHealthHandler(
             var info = Map(health);
             info.Verified = (uint)(verified?.GetValueOrDefault(health.Entry.ModelId) ?? 0);
             info.Origin = DownloadOriginMapper.Map(model, view.Policy);
-            info.WantedByNobody = unwanted.Explain(model) ?? "";
+            var failure = unwanted.Find(model);
+            info.WantedByNobody = failure?.Text ?? "";
+            info.StalledBy = failure is { LacksPath: true } ? UnreachableHolderFormatter.NoPath
+                : failure is { SharesDomain: true } && sharesSubnet ? DiagnosticKinds.SharedSubnet.Name : "";
+            AddReachability(info, health.Risk, reach.Check(model));
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
                 && next.Estimate(model) is { } copy)
@@ -94,6 +119,14 @@ internal sealed class ModelHealthHandler(
         return reply;
 
         bool IsRequested(ModelReplicationSnapshot model) => only is null || model.Entry.ModelId == only;
+    }
+
+    private static void AddReachability(V1.ModelHealth info, ModelLossRisk risk, ModelReachability reachability)
+    {
+        info.UnreachableHolders.AddRange(reachability.Holders.Select(UnreachableHolderFormatter.Map));
+        info.SlicesUnreachable = (uint)reachability.Slices;
+        // The worse levels already call for action, and say how few copies are left.
+        if (reachability.Slices > 0 && risk <= ModelLossRisk.Thin) info.Risk = UnreachableHolderFormatter.Risk;
     }
 
     private static V1.ModelHealth Map(ModelHealth health) => new()

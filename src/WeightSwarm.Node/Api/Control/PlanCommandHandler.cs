@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -9,7 +10,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
-internal sealed class PlanCommandHandler(SwarmCoreWorkQueue inbox, Clock clock, DownloadOriginTracker origins)
+internal sealed class PlanCommandHandler(
+    SwarmCoreWorkQueue inbox, Clock clock, DownloadOriginTracker origins, PortForwardingAdvice ports)
 {
     public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core =>
@@ -34,8 +36,8 @@ internal sealed class PlanCommandHandler(SwarmCoreWorkQueue inbox, Clock clock, 
         };
         for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
             reply.Slices.Add(PlanExplanationMapper.Map(core, view, slice, clock.Now));
-        ReplicaPlacementFailureNotes.AddTo(core, view, reply, clock.Now);
         AuditReplyMapper.AddTo(reply, core, view);
+        ReplicaPlacementFailureNotes.AddTo(core, view, reply, clock.Now, ports.Text);
         return reply;
     }, cancellation);
 

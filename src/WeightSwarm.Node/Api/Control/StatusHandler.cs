@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -38,6 +39,11 @@ internal sealed class StatusHandler(
         // Counting replicas is slow, so do it outside the core's thread.
         if (await inbox.QueryAsync(core => AddCounts(core, reply), cancellation) is (var view, var slices))
             LastReplicaStatusReporter.AddTo(reply, view, slices, clock.Now);
+        if (reply.Reach is not null && await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach)
+        {
+            reply.Reach.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
+            reply.Reach.RelayAvailable = reach.IsRelayAvailable;
+        }
         return reply;
     }
 

@@ -3,53 +3,65 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
-internal sealed class ModelDiagnostics(SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
+internal sealed class ModelDiagnostics(
+    SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    Clock clock) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
-        var view = await inbox.QueryAsync(core => core?.View, cancellation);
-        return view is null ? [] : CheckModels(SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger), clock.Now);
+        if (await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is not { } reach) return [];
+        return CheckModels(
+            SwarmViewLocalSpaceUpdater.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text);
     }
 
-    internal static IEnumerable<Diagnostic> CheckModels(SwarmView view, Instant now)
+    internal static IEnumerable<Diagnostic> CheckModels(
+        SwarmView view, Instant now, HolderReachability? reach = null, bool isFounder = false, string portAdvice = "")
     {
-        if (CheckAtRisk(view, now) is { } risk) yield return risk;
+        reach ??= new HolderReachability(view, new NodeConnectivity(view, [], []));
+        if (CheckAtRisk(view, now, reach, isFounder, portAdvice) is { } risk) yield return risk;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
     }
 
-    private static Diagnostic? CheckAtRisk(SwarmView view, Instant now)
+    private static Diagnostic? CheckAtRisk(
+        SwarmView view, Instant now, HolderReachability reach, bool isFounder, string portAdvice)
     {
         var endangered = HealthReport.FromView(view, now).Models
-            .Where(m => m is { Risk: ModelLossRisk.Critical or ModelLossRisk.Lost, Fetching: 0 } && m.Entry.Slices > 0)
-            .ToList();
+            .Where(m => m.Risk is ModelLossRisk.Critical or ModelLossRisk.Lost && m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
         var models = view.Models.ToDictionary(model => model.Entry.ModelId);
-        var (next, unwanted) = (new NextReplicaTimeEstimator(view, now), new UnplaceableSliceFinder(view, now));
-        var stuck = endangered.Select(m => (m.Entry, m.Risk, WhyNobody: unwanted.Explain(models[m.Entry.ModelId])))
+        var next = new NextReplicaTimeEstimator(view, now);
+        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
+        var stuck = endangered
+            .Select(m => (m.Entry, m.Risk, m.Fetching, WhyNobody: unwanted.Find(models[m.Entry.ModelId])))
+            .Where(m => m.Fetching == 0 || m.WhyNobody is { LacksPath: true })
             // If another copy is about to be made, no action is needed.
             .Where(m => m.WhyNobody is not null || next.Estimate(models[m.Entry.ModelId]) is not { IsExpected: true })
             .OrderByDescending(m => m.Risk).ToList();
         if (stuck.Count == 0) return null;
-        var (first, risk, why) = stuck[0];
+        var (first, risk, _, why) = stuck[0];
         var text = stuck.Count > 1
             ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
                 SentenceFormatter.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
             : risk == ModelLossRisk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
             : $"{first.Model} is down to its last copy, and no node is making another";
-        return new Diagnostic(
-            DiagnosticKinds.ModelAtRisk, "", text,
-            risk == ModelLossRisk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
+        var remedy = why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
+            : why is { SharesDomain: true } && SharedSubnetCheck.Check(view, now, isFounder) is { } subnet
+                ? subnet.Remedy
+            : risk == ModelLossRisk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
                 ? $"Find out why: `weightswarm why {ShellQuoting.Quote(first.Model)}`"
-                : NetworkDiagnostics.InviteRemedy)
+            : NetworkDiagnostics.InviteRemedy;
+        return new Diagnostic(DiagnosticKinds.ModelAtRisk, "", text, remedy)
         {
             Items = [.. stuck.Select(m => m.Entry.Model)],
         };

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -8,8 +9,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
-internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock)
-    : IDiagnosticSource
+internal sealed class NetworkDiagnostics(
+    SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    Clock clock) : IDiagnosticSource
 {
     public const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
@@ -24,9 +26,13 @@ internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedge
         if (isLinked || !isMember) Interlocked.Exchange(ref _linkedMs, now.MonotonicMs);
         if (!isMember) return [NoNetwork];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
-        return CheckMembership(
-            view is null ? null : SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger), now, silentMs) is { } diagnostic
-            ? [diagnostic] : [];
+        if (view is not null) view = SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger);
+        var membership = CheckMembership(view, now, silentMs, ports.Text);
+        var subnet = view is null ? null : SharedSubnetCheck.Check(view, now, network.IsFounder);
+        // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.
+        if (subnet is not null && membership?.Kind == DiagnosticKinds.NoSpareNode)
+            membership = membership with { Remedy = subnet.Remedy };
+        return [.. new[] { subnet, membership }.OfType<Diagnostic>()];
     }
 
     private static Diagnostic NoNetwork => new(
@@ -41,18 +47,23 @@ internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedge
     /// <param name="now">The time of the view.</param>
     /// <param name="silentMs">How long the node has had no connection to any peer. An isolated node marks no peer as
     /// absent, because the fault may be its own.</param>
-    internal static Diagnostic? CheckMembership(SwarmView? view, Instant now, long silentMs = 0)
+    /// <param name="portAdvice">The text of <see cref="PortForwardingAdvice"/>.</param>
+    internal static Diagnostic? CheckMembership(
+        SwarmView? view, Instant now, long silentMs = 0, string portAdvice = "")
     {
         if (view is null)
             return new Diagnostic(
                 DiagnosticKinds.NobodyOnline, "",
                 "This node has joined a network but has not reached any of its nodes yet",
-                "The addresses in the invite may be out of date: ask for a new one and run `weightswarm network join " +
+                (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If one already does, the") +
+                " addresses in the invite may be out of date: ask for a new one and run `weightswarm network join " +
                 "INVITE`");
         var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
         if (others.Count == 0)
             return new Diagnostic(
-                DiagnosticKinds.NoSpareNode, "", "This node is alone in its network, so its models have no other copy",
+                DiagnosticKinds.NoSpareNode, "",
+                "This node is alone in its network, so its models have no other copy" + (portAdvice.Length == 0 ? ""
+                    : $". If someone has already used an invite, their node cannot reach this one. {portAdvice}"),
                 InviteRemedy);
         if (others.TrueForAll(node => node.AbsentSinceMs is not null)
             || silentMs > view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses)
@@ -60,14 +71,15 @@ internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedge
                 DiagnosticKinds.NobodyOnline, "", others.Count == 1 ? "The other node cannot be reached"
                     : $"None of the {others.Count} other nodes can be reached",
                 "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off; or " +
-                "ask a member for a new invite and run `weightswarm network join INVITE`");
+                "ask a member for a new invite and run `weightswarm network join INVITE`" +
+                (portAdvice.Length == 0 ? "" : $". {portAdvice}"));
         if (view.Nodes.GetValueOrDefault(view.Self) is { DonatedBytes: 0 }
             && !view.Models.Any(m => m.Holders.Any(h => h.Node == view.Self && !h.Verified.IsEmpty)))
             return new Diagnostic(
                 DiagnosticKinds.NoDonation, "",
                 "This node has no donated space and serves none of your folders, so it is not preserving any models",
                 "Donate some space: `weightswarm donate 100GB`");
-        var (independentNodes, wanted) = (CountIndependentNodes(view, now), view.Policy.Copies);
+        var (independentNodes, wanted) = (CountIndependent(view, ListStoringNodes(view, now)), view.Policy.Copies);
         return independentNodes > wanted ? null : new Diagnostic(
             DiagnosticKinds.NoSpareNode, "",
             $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are enough nodes for " +
@@ -77,18 +89,24 @@ internal sealed class NetworkDiagnostics(SwarmCoreWorkQueue inbox, DonationLedge
 
     /// <summary>Whether there are more independent nodes than required replicas, leaving one to spare.</summary>
     public static bool HasSpareNode(SwarmView view, Instant now) =>
-        CountIndependentNodes(view, now) > view.Policy.Copies;
+        CountIndependent(view, ListStoringNodes(view, now)) > view.Policy.Copies;
 
-    /// <summary>Counts the independent copies that a slice could have: at most one per failure domain.</summary>
-    private static int CountIndependentNodes(SwarmView view, Instant now)
+    /// <summary>Lists the nodes that donate space or hold copies, and are neither draining nor long absent.</summary>
+    internal static List<NetworkMemberSnapshot> ListStoringNodes(SwarmView view, Instant now)
     {
         var holders = view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)
             .ToHashSet();
+        return [.. view.Nodes.Values.Where(node => !node.Draining
+            && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
+            && (node.DonatedBytes > 0 || holders.Contains(node.Id)))];
+    }
+
+    /// <summary>Counts the independent copies that these nodes could hold: at most one per failure domain.</summary>
+    internal static int CountIndependent(SwarmView view, IEnumerable<NetworkMemberSnapshot> nodes)
+    {
         var (independentNodes, taken) = (0, new HashSet<string>(StringComparer.Ordinal));
-        foreach (var node in view.Nodes.Values)
+        foreach (var node in nodes)
         {
-            if (node.Draining || node.GetAbsentMs(now) > view.Policy.Timings.GraceMs
-                || node.DonatedBytes == 0 && !holders.Contains(node.Id)) continue;
             var domains = view.Policy.Domains == FailureDomainRule.Subnet ? FailureDomains.FromNode(node) : [];
             if (domains.Any(taken.Contains)) continue;
             taken.UnionWith(domains);

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -10,15 +11,28 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, GossipServer gos
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        if (!await inbox.QueryAsync(core => core?.IsBehindNat == true, cancellation)) return [];
-        return [CreatePortsClosed(gossip.Port, engine.Engine.ListenPort)];
+        var (isBehindNat, isRelayed) = await inbox.QueryAsync(
+            core => core?.IsBehindNat == true
+                ? (true, HolderReachability.FromCore(core)?.IsRelayAvailable == true) : (false, false),
+            cancellation);
+        if (!isBehindNat) return [];
+        var torrent = engine.Engine.ListenPort;
+        return [isRelayed ? CreateRelayed(gossip.Port, torrent) : CreatePortsClosed(gossip.Port, torrent)];
     }
+
+    internal static Diagnostic CreateRelayed(int gossip, int torrent) => new(
+        DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through a relay" }, "",
+        $"The ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed from outside, so other nodes with closed " +
+        "ports connect to this one through a member's relay. The node works fully; relayed transfers are only " +
+        "slower, and use the bandwidth of the relay's owner",
+        "No action is needed. For direct transfers, forward these ports on the router and open them in this " +
+        "machine's firewall");
 
     internal static Diagnostic CreatePortsClosed(int gossip, int torrent) => new(
         DiagnosticKinds.PortsClosed, "",
         $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
         "from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
-        "closed ports",
+        "closed ports while no member relays for them",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {gossip}/tcp && sudo ufw allow " +
         $"{torrent}`, and forward them on the router (by UPnP or manually). They are tested again with each new " +
         "connection, and immediately after `sudo systemctl restart weightswarm`");

@@ -10,12 +10,13 @@ namespace WeightSwarm.Node.State.Durability;
 /// so each group is represented by its least replicated slice. See docs/internals/durability.md for the limitations.
 /// Valid for one snapshot of the network; not thread-safe.
 /// </summary>
-internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lifetimeDays)
+internal sealed class ModelLossEstimator(
+    SwarmView view, Instant now, double lifetimeDays, NodeConnectivity? connectivity = null)
 {
     private const double Year = 365;
 
     private readonly SliceReplicaCounter _counter = new(view, now);
-    private readonly UnplaceableSliceFinder _unwanted = new(view, now);
+    private readonly UnplaceableSliceFinder _unwanted = new(view, now, connectivity);
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
     /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if any part has no replica.</summary>

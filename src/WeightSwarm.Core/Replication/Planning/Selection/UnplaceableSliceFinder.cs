@@ -1,9 +1,16 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>The reason why no node will store a model slice.</summary>
+/// <param name="Text">The explanation for users.</param>
+/// <param name="LacksPath">Whether some node could store the slice, but cannot connect to any holder.</param>
+/// <param name="SharesDomain">Whether some node is excluded because it shares a failure domain with a copy.</param>
+public sealed record PlacementFailure(string Text, bool LacksPath, bool SharesDomain);
 
 /// <summary>
 /// Finds model slices that need replicas but that no node can store, and explains why. New, untrusted nodes count as
@@ -15,45 +22,56 @@ public sealed class UnplaceableSliceFinder
 
     private readonly SliceReplicaCounter _counter;
     private readonly PlannerNodeTable _nodes;
+    private readonly NodeConnectivity _connectivity;
 
-    /// <summary>Creates a finder for a snapshot of the network.</summary>
-    public UnplaceableSliceFinder(SwarmView view, Instant now)
+    /// <summary>Creates a finder. Without <paramref name="connectivity"/>, only the view gives the paths.</summary>
+    public UnplaceableSliceFinder(SwarmView view, Instant now, NodeConnectivity? connectivity = null)
     {
+        _connectivity = connectivity ?? new NodeConnectivity(view, [], []);
         _counter = new SliceReplicaCounter(view, now);
         _nodes = _counter.Nodes;
     }
 
     /// <summary>Explains the first slice of the model that no node can store; null if there is none.</summary>
-    public string? Explain(ModelReplicationSnapshot model)
+    public string? Explain(ModelReplicationSnapshot model) => Find(model)?.Text;
+
+    /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
+    public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)
-            if (Explain(model, slice) is { } why)
+            if (Find(model, slice) is { } why)
                 return why;
         return null;
     }
 
     /// <summary>
-    /// Explains why no node will store a model slice. Returns null if the slice needs no more replicas, has no source
-    /// to copy from, or can be stored by some node.
+    /// Returns why no node will store a model slice, or null if the slice needs no more replicas, has no source to copy
+    /// from, or can be stored by some node. A fetch that cannot reach any holder does not meet the need.
     /// </summary>
-    public string? Explain(ModelReplicationSnapshot model, int slice)
+    public PlacementFailure? Find(ModelReplicationSnapshot model, int slice)
     {
         var tally = _counter.TallySlice(model, slice);
         var hasSource = tally.Sources > 0 || (_nodes.Self >= 0 && _nodes.IsHolding(_nodes.Self));
-        if (tally.Need == 0 || !hasSource) return null;
-        var obstacles = new ObstacleCounts();
+        var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(_nodes.View.Policy);
+        if (tally.Need == 0 && !awaitsFetch || !hasSource) return null;
+        var obstacles = new ObstacleCounts(_connectivity, GetSourcePaths(model, slice));
+        foreach (var claim in model.Claims)
+            if (claim.Slice == slice && _nodes.Find(claim.Node) is >= 0 and var claimant && _nodes.IsHolding(claimant)
+                && !IsProgressing(claim))
+                obstacles.TryRecordNoPath(claim.Node);
+        if (tally.Need == 0 && !obstacles.LacksPath) return null;
         var bytes = model.Entry.GetSliceBytes(slice);
         for (var node = 0; node < _nodes.Count; node++)
             if (!_nodes.IsHolding(node) && !obstacles.TryRecord(_nodes, node, model.Entry, bytes))
                 return null;
-        return obstacles.Describe();
+        return new PlacementFailure(obstacles.Describe(), obstacles.LacksPath, obstacles.SharesDomain);
     }
 
     /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
     public bool HasCandidate(ModelReplicationSnapshot model, int slice)
     {
         _counter.TallySlice(model, slice);
-        var obstacles = new ObstacleCounts();
+        var obstacles = new ObstacleCounts(_connectivity, GetSourcePaths(model, slice));
         for (var node = 0; node < _nodes.Count; node++)
             if (!_nodes.IsHolding(node)
                 && !obstacles.TryRecord(_nodes, node, model.Entry, model.Entry.GetSliceBytes(slice)))
@@ -61,23 +79,54 @@ public sealed class UnplaceableSliceFinder
         return false;
     }
 
+    /// <summary>Returns the paths to a slice's online holders or, if none is online, to all its holders.</summary>
+    private ConnectionPaths GetSourcePaths(ModelReplicationSnapshot model, int slice)
+    {
+        var (online, all) = (ConnectionPaths.None, ConnectionPaths.None);
+        foreach (var holder in model.Holders)
+        {
+            if (!holder.Verified.Contains(slice) && !holder.Trash.Contains(slice)) continue;
+            var paths = _connectivity.GetPaths(holder.Node);
+            all |= paths;
+            if (_nodes.Find(holder.Node) is >= 0 and var node && _nodes.AbsentMs[node] == 0) online |= paths;
+        }
+        return online == ConnectionPaths.None ? all : online;
+    }
+
+    /// <summary>Whether a fetch is receiving data, which shows a path unknown here, such as a LAN.</summary>
+    private bool IsProgressing(SliceFetchAnnouncement claim) => claim.ProgressAtMs > claim.StartedMs
+        && _nodes.Now.MonotonicMs - claim.ProgressAtMs < _nodes.Timings.ProbeMs * _nodes.Timings.ProbeMisses;
+
     /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>
-    private sealed class ObstacleCounts
+    private sealed class ObstacleCounts(NodeConnectivity connectivity, ConnectionPaths sources)
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
-        private int _total, _offline, _closed, _sameDomain, _noDonation, _full;
+        private int _total, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
+
+        public bool LacksPath => _noPath > 0;
+
+        public bool SharesDomain => _sameDomain > 0;
+
+        /// <summary>Records that a node cannot connect to any holder. Returns false if it can.</summary>
+        public bool TryRecordNoPath(NodeId node)
+        {
+            if (sources == ConnectionPaths.None || connectivity.CanConnect(node, sources)) return false;
+            _total++;
+            _noPath++;
+            return true;
+        }
 
         /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
         public bool TryRecord(PlannerNodeTable nodes, int node, Entry model, long bytes)
         {
-            _total++;
             if (nodes.AbsentMs[node] > 0) _offline++;
             else if (nodes.FreeBytes[node] < 0) _closed++;
             else if (nodes.Declines.FindRule(node, model) is { } rule) AddDecline(rule.DescribeWithReason());
             else if (nodes.FindOccupiedConflict(node, out _) >= 0) _sameDomain++;
             else if (nodes.Nodes[node].DonatedBytes == 0) _noDonation++;
             else if (nodes.FreeBytes[node] < bytes) _full++;
-            else return false;
+            else return TryRecordNoPath(nodes.Ids[node]);
+            _total++;
             return true;
         }
 
@@ -85,6 +134,7 @@ public sealed class UnplaceableSliceFinder
         {
             if (_total == 0) return "every known node already holds it or is fetching it";
             var parts = new List<string>();
+            Add(parts, _noPath, "cannot reach any holder", "cannot reach any holder");
             if (_declined.Count > 0) parts.Add(DescribeDeclines());
             Add(parts, _full, "is full", "are full");
             Add(parts, _noDonation, "donates no space", "donate no space");

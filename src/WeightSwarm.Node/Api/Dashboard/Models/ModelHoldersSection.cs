@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
@@ -10,14 +11,15 @@ internal static class ModelHoldersSection
     private const int MaxSeparateParts = 60, MaxNodes = 60;
 
     public static Html Render(
-        WhyReply why, ShowReply show, IReadOnlyList<FailureDomainNodeGroup> places, string self) =>
+        WhyReply why, ShowReply show, IReadOnlyList<FailureDomainNodeGroup> places, string self,
+        ModelHealth? health = null) =>
         Html.Of($"""
         <section class="card holders" aria-labelledby="holders">
         <h2 id="holders">Who holds which part</h2>
         {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceFormatter.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
             <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
             <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
-            {RenderTotal(why)}
+            {RenderTotal(why)}{RenderUnreachable(health)}
             {RenderLegend()}
             """))}
         </section>
@@ -63,6 +65,10 @@ internal static class ModelHoldersSection
                 + (reason is null ? "still counted" : "no longer counted");
         return reason is null ? has : $"{has}; not counted: {reason}";
     }
+
+    private static Html RenderUnreachable(ModelHealth? health) =>
+        UnreachableHolderFormatter.ListWithoutPath(health is null ? [] : [health]) is { Count: > 0 } ids
+            ? Html.Of($"<p>This node cannot reach {UnreachableHolderFormatter.FormatHolders(ids)}.</p>") : Html.None;
 
     private static Html RenderTotal(WhyReply why)
     {

@@ -48,7 +48,7 @@ internal sealed class ModelPage(
         return new DashboardPage(found.Name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies)}
-            {ModelHoldersSection.Render(why, show, found.Places, found.Self)}
+            {ModelHoldersSection.Render(why, show, found.Places, found.Self, copies)}
             <div class="cards">
             {RestoreInstructionsSection.Render(show, found.Handle)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.V1;
@@ -28,7 +29,7 @@ internal static class ModelStatusHeadline
     private static string GetCssClass(string? risk) => risk switch
     {
         "lost" or "critical" => "danger",
-        "endangered" or "thin" => "care",
+        "endangered" or "thin" or UnreachableHolderFormatter.Risk => "care",
         _ => "well",
     };
 
@@ -42,10 +43,12 @@ internal static class ModelStatusHeadline
             "safe" => wanted == 1 ? "The one required copy exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
         };
-        var next = health.Fetching == 1 ? " Another is being made." : health.Fetching > 1 ? " More are being made."
+        var fetching = health.StalledBy == UnreachableHolderFormatter.NoPath ? 0 : health.Fetching;
+        var next = fetching == 1 ? " Another is being made." : fetching > 1 ? " More are being made."
             : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
             : $" No node is making another: {health.WantedByNobody}.";
-        return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next;
+        return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
+            + (UnreachableHolderFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>

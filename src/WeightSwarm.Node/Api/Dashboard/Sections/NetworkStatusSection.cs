@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
@@ -14,15 +15,20 @@ internal static class NetworkStatusSection
         <p class="figure">{node.NodesOnline + 1}
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
         {NetworkNodesDiagram.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
-        <p>{DescribeReachability(node)}</p>
+        <p>{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } reach ? ""
+            : $" You cannot reach {UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
         {change.Button("invite", "Invite someone", "weightswarm invite")}
         </section>
         """);
 
     private static string DescribeReachability(StatusReply node) =>
         node.Reach is null ? "This node can only connect within this machine, for testing."
+        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
+            ? "No other node can be reached."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
-            ? "Other nodes cannot connect to you. Your outgoing connections are enough."
+            ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a relay."
+                : "Other nodes cannot connect to you."
+                    + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
         : "Other nodes can connect to you.";
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.V1;
 
@@ -13,10 +14,11 @@ internal static class StoredModelsSection
 
     /// <summary>
     /// Returns a model's risk level for display. A "safe" model is shown as "thin" (too few copies) if its chance of
-    /// loss within a year is too high.
+    /// loss within a year is too high, and an unreachable one as "endangered".
     /// </summary>
     public static string GetRisk(ModelHealth model) =>
-        model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
+        model.Risk == UnreachableHolderFormatter.Risk ? "endangered"
+        : model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
 
     /// <summary>Returns the sort order of a risk level, most severe first.</summary>
     public static int GetRiskOrder(string risk) => Array.IndexOf(_risks, risk);
@@ -64,6 +66,7 @@ internal static class StoredModelsSection
     /// <summary>Returns warnings about a model that its copy count does not convey, such as missing files.</summary>
     private static IEnumerable<string> GetConcerns(ModelHealth model)
     {
+        if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
         if (model.Origin is { ExtraCopies: > 0 } origin)
             yield return $"This model {origin.Words}, so it needs more copies";
         if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";

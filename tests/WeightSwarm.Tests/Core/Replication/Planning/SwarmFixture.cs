@@ -92,6 +92,22 @@ internal sealed class SwarmFixture
         return this;
     }
 
+    /// <summary>Makes existing nodes undialable.</summary>
+    public SwarmFixture BehindNat(bool usesRelays, params int[] numbers)
+    {
+        foreach (var id in numbers.Select(Id))
+            _nodes[id] = _nodes[id] with { IsDialable = false, UsesRelays = usesRelays };
+        return this;
+    }
+
+    /// <summary>Adds a dialable node that donates nothing.</summary>
+    public SwarmFixture Server(int number, bool relays, long absentMs = 0)
+    {
+        Node(number, absentMs, free: 0);
+        _nodes[Id(number)] = _nodes[Id(number)] with { DonatedBytes = 0, UsesRelays = true, IsRelay = relays };
+        return this;
+    }
+
     /// <summary>Adds a node with three minutes of probation left.</summary>
     public SwarmFixture OnProbation(int number, string subnet = "")
     {

@@ -34,6 +34,13 @@ public sealed class ModelLossEstimatorTests
     public void OneGroup_MatchesChain(int copies) =>
         Assert.Equal(ComputeChainLoss(copies, repaired: true), ComputeLoss(CreateSwarm(copies, 1, 1)), 1e-12);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void NodesBehindNat_RepairOnlyThroughARelay(bool relays) => Assert.Equal(
+        ComputeChainLoss(3, repaired: relays),
+        ComputeLoss(CreateSwarm(3, 1, 1).BehindNat(usesRelays: true, 1, 2, 3, 4).Server(9, relays)), 1e-12);
+
     /// <summary>Slices stored together are lost together: eight slices form one group, and sixteen form two.</summary>
     [Fact]
     public void SeveralGroups_GiveProbabilityOfLosingAny()

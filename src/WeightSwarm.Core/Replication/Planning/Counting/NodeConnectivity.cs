@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>The ways to connect to a node, or, as a union, to any node of a set.</summary>
+[Flags]
+public enum ConnectionPaths
+{
+    /// <summary>No way; the value of an empty set of nodes.</summary>
+    None = 0,
+    /// <summary>The node can dial a dialable node, as every node can.</summary>
+    Outgoing = 1,
+    /// <summary>Any node can dial the node.</summary>
+    Dialable = 2,
+    /// <summary>The node has a dialable IPv6 address.</summary>
+    IPv6 = 4,
+    /// <summary>The node uses relays, and a relay is online.</summary>
+    Relayed = 8,
+    /// <summary>The node is the view's own.</summary>
+    Self = 16,
+    /// <summary>The node has a stream to the view's own.</summary>
+    Peer = 32,
+}
+
+/// <summary>
+/// Decides whether two nodes can connect while both are online: if either is dialable, both have a dialable IPv6
+/// address, they have a stream, or both use relays and a relay is online. Only this node's own streams are known. The
+/// result is used for reports, never for planning. Valid for one view.
+/// </summary>
+public sealed class NodeConnectivity
+{
+    private readonly SwarmView _view;
+    private readonly SortedSet<NodeId> _ipv6, _peers;
+
+    /// <param name="view">The network.</param>
+    /// <param name="records">The node records, for their IPv6 addresses.</param>
+    /// <param name="peers">The nodes to which this node has a stream.</param>
+    public NodeConnectivity(
+        SwarmView view, IEnumerable<KeyValuePair<NodeId, V1.Node>> records, IEnumerable<NodeId> peers)
+    {
+        _view = view;
+        _ipv6 = [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
+        _peers = [.. peers];
+        HasRelay = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
+    }
+
+    /// <summary>Whether some online member relays.</summary>
+    public bool HasRelay { get; }
+
+    /// <summary>Whether this node has a stream to any other.</summary>
+    public bool HasPeers => _peers.Count > 0;
+
+    /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
+    public ConnectionPaths GetPaths(NodeId id)
+    {
+        var paths = id == _view.Self ? ConnectionPaths.Self | ConnectionPaths.Outgoing
+            : _peers.Contains(id) ? ConnectionPaths.Peer : ConnectionPaths.None;
+        if (!_view.Nodes.TryGetValue(id, out var node)) return paths;
+        if (node.IsDialable) paths |= ConnectionPaths.Dialable;
+        if (_ipv6.Contains(id)) paths |= ConnectionPaths.IPv6;
+        if (node.UsesRelays && HasRelay) paths |= ConnectionPaths.Relayed;
+        return paths | ConnectionPaths.Outgoing;
+    }
+
+    /// <summary>Whether two different nodes can connect.</summary>
+    public bool CanConnect(NodeId one, NodeId other) => CanConnect(one, GetPaths(other));
+
+    /// <summary>Whether a node can connect to any of a set of other nodes, given the union of their paths.</summary>
+    public bool CanConnect(NodeId node, ConnectionPaths others)
+    {
+        var own = GetPaths(node);
+        var usable = ConnectionPaths.Dialable | (own & (ConnectionPaths.IPv6 | ConnectionPaths.Relayed));
+        if ((own & ConnectionPaths.Dialable) != 0) usable |= ConnectionPaths.Outgoing;
+        if ((own & ConnectionPaths.Self) != 0) usable |= ConnectionPaths.Peer;
+        if ((own & ConnectionPaths.Peer) != 0) usable |= ConnectionPaths.Self;
+        return own != ConnectionPaths.None && (others & usable) != 0;
+    }
+}

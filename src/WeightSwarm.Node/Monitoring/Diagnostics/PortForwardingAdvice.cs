@@ -1,0 +1,19 @@
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Names the ports that a member must forward so that nodes behind NAT can connect.</summary>
+internal sealed class PortForwardingAdvice(GossipServer gossip, TorrentEngineHost engine, DaemonOptions options)
+{
+    /// <summary>The advice as a sentence without its full stop; empty on loopback, where there is no NAT.</summary>
+    public string Text => options.IsLoopbackOnly ? "" : Format(gossip.Port, engine.Engine.ListenPort);
+
+    internal static string Format(int gossip, int torrent) =>
+        "One member must accept incoming connections: forward the ports " +
+        ((gossip, torrent) == (6890, 6891) ? "6890 (TCP) and 6891 (TCP and UDP) on its router"
+            : $"{gossip} (TCP) and {torrent} (TCP and UDP) on this node's router, or another member's ports " +
+                "(6890 and 6891 by default) on its own,") +
+        " and open them in its firewall";
+}

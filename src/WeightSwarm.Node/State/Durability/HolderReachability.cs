@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+
+namespace WeightSwarm.Node.State.Durability;
+
+/// <summary>The reason why this node cannot download from another.</summary>
+internal enum UnreachableReason
+{
+    /// <summary>The other node is online, but neither can connect to the other, directly or through a relay.</summary>
+    NoPath,
+    /// <summary>The other node is offline.</summary>
+    Offline,
+    /// <summary>This node has no stream to any peer, so the fault may be its own.</summary>
+    CutOff,
+}
+
+/// <summary>A model's unreachable holders, and the number of slices that no reachable holder has but they do.</summary>
+internal sealed record ModelReachability(IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
+
+/// <summary>Determines which holders this node can download from. Valid for one view.</summary>
+internal sealed class HolderReachability(SwarmView view, NodeConnectivity connectivity)
+{
+    public SwarmView View => view;
+
+    public NodeConnectivity Connectivity => connectivity;
+
+    /// <summary>Whether this node can use a relay that is online.</summary>
+    public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectionPaths.Relayed);
+
+    /// <summary>Takes a snapshot that can be used on any thread; null until the charter has been received.</summary>
+    public static HolderReachability? FromCore(SwarmCore? core) => core?.View is not { } view ? null
+        : new HolderReachability(view, new NodeConnectivity(view, core.Nodes, core.Peers.Select(peer => peer.Peer)));
+
+    /// <summary>Returns why this node cannot download from a node; null if it can, or if that is this node.</summary>
+    public UnreachableReason? Check(NodeId node) => node == view.Self ? null
+        : view.Nodes.GetValueOrDefault(node) is not { AbsentSinceMs: null } ? UnreachableReason.Offline
+        : !connectivity.HasPeers ? UnreachableReason.CutOff
+        : connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
+
+    public ModelReachability Check(ModelReplicationSnapshot model)
+    {
+        List<(NodeId Node, UnreachableReason Reason)> holders = [];
+        foreach (var holder in model.Holders)
+            if (!holder.Verified.IsEmpty && Check(holder.Node) is { } reason) holders.Add((holder.Node, reason));
+        if (holders.Count == 0) return new ModelReachability([], 0);
+        var unreachable = holders.Select(holder => holder.Node).ToHashSet();
+        var slices = model.Holders.Where(holder => unreachable.Contains(holder.Node))
+            .SelectMany(holder => holder.Verified.Slices).Where(slice => slice < model.Entry.Slices).ToHashSet();
+        foreach (var holder in model.Holders.Where(holder => Check(holder.Node) is null))
+            slices.ExceptWith(
+                holder.Verified.Slices.Where(slice => !holder.Away.Contains(slice)).Concat(holder.Trash.Slices));
+        return new ModelReachability(holders, slices.Count);
+    }
+
+    /// <summary>Lists the online nodes that hold a copy of any model and have no path to this node.</summary>
+    public IReadOnlyList<NodeId> ListHoldersWithoutPath() =>
+    [
+        .. view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty)
+            .Select(holder => holder.Node).Distinct().Where(node => Check(node) == UnreachableReason.NoPath).Order(),
+    ];
+}
