@@ -43,7 +43,6 @@ internal static class NetworkingServices
         .AddSingleton<TrafficMeter>();
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services
-        .AddSingleton<RelayStatistics>()
         .AddSingleton<RelayPolicy>()
         .AddSingleton<TunnelTransport>()
         .AddSingleton<TunnelRendezvous>()

@@ -69,6 +69,21 @@ public sealed class MonthlyCapTests
         await WaitForPauseAsync(swarm, swarm[0]);
     }
 
+    [Fact]
+    [Trait("takes", "long")]
+    public async Task Restore_OfOwnCopy_DoesNotUseUpTheCap()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var folder = CreateModel(swarm);
+        await swarm.AddAsync(0, folder, Model);
+        await swarm[0].AskAsync("limits", "set", "--monthly", "4MB");
+
+        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
+
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+        Assert.Equal(0, await GetTotalAsync(swarm[0]));
+    }
+
     private static string CreateModel(Swarm swarm) =>
         ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, (int)ModelBytes);
 

@@ -9,11 +9,14 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
 /// Copies a model from this node's own folders into a restore's staging folder, if it is uncatalogued or the node is
-/// paused. Each piece is taken from the first folder in which its hash matches.
+/// paused or has a monthly cap. Each piece is taken from the first folder in which its hash matches.
 /// </summary>
 internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
 {
     private const int MaxListed = 5;
+
+    /// <summary>Whether a failure leaves the staging folder in place, for a download to complete.</summary>
+    public bool KeepsStaging { get; init; }
 
     /// <summary>Copies the selected files into the staging folder.</summary>
     /// <exception cref="ControlException">Some files are incomplete on this node. A staging folder that was empty is
@@ -30,7 +33,7 @@ internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
         var staged = new PieceSourceFolder(root, ModelDiskLayout.CreateUncut(metainfo));
         var incomplete = selection.Indexes.Select(i => metainfo.Files[i]).Where(file => !TryCopy(file)).ToList();
         if (incomplete.Count == 0) return;
-        if (wasEmpty) staging.Delete();
+        if (wasEmpty && !KeepsStaging) staging.Delete();
         throw CreateError(selection.Content.Entry, incomplete);
 
         bool TryCopy(MetainfoFile file)

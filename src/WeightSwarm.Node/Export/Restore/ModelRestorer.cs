@@ -213,13 +213,23 @@ internal sealed class ModelRestorer(
     {
         if (selection.Bytes == 0) return 0;
         var entry = selection.Content.Entry;
+        var isHeld = table.FindShared(entry)?.Held.Count == entry.Slices;
         // A paused engine serves nobody, not even this restore.
-        if (gate.IsPaused && table.FindShared(entry)?.Held.Count == entry.Slices
-            || await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is null, cancellation))
+        var isLocalOnly = gate.IsPaused && isHeld
+            || await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is null, cancellation);
+        // A transfer between this daemon's engines would count towards the monthly cap, as upload and as download.
+        if (isLocalOnly || isHeld && (await bandwidth.CountTrafficAsync(cancellation)).CapBytes > 0)
         {
-            var copier = new LocalRestoreCopier(store, ledger);
-            await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
-            return 0;
+            var copier = new LocalRestoreCopier(store, ledger) { KeepsStaging = !isLocalOnly };
+            try
+            {
+                await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
+                return 0;
+            }
+            catch (ControlException) when (!isLocalOnly)
+            {
+                // The local copy is damaged, so other nodes must supply the rest.
+            }
         }
         var timeout = await GetTimeoutAsync(cancellation);
         using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
