@@ -6,6 +6,9 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
 internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecordSet records, IMembershipQueries members)
 {
+    // A relayed stream occupies one of the relay's few slots.
+    private const long MaxRelayedIdleMs = 120_000;
+
     public IReadOnlyList<Session> Find(Instant now)
     {
         List<Session>? idle = null;
@@ -20,8 +23,8 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;
         var timeoutMs = records.Timings.ReconcileFarMs;
-        if (session.UsedMs + timeoutMs < now.MonotonicMs && !session.IsRelayed &&
-            members.HasMonitoringLink(session.Peer))
+        if (session.IsRelayed) return session.UsedMs + Math.Min(timeoutMs, MaxRelayedIdleMs) + 1;
+        if (session.UsedMs + timeoutMs < now.MonotonicMs && members.HasMonitoringLink(session.Peer))
             session.UsedMs = now.MonotonicMs;
         return session.UsedMs + timeoutMs + 1;
     }

@@ -37,6 +37,34 @@ public sealed class MixedVersionTests
         ModelFolder.AssertSame(original, swarm.At("by-old-cli"));
     }
 
+    [NamespaceFact]
+    public async Task OldDaemons_KeepWorking_InANetworkThatRelays()
+    {
+        const int server = 0, owner = 1, donor = 2, oldHome = 3, oldServer = 4;
+        await using var friends = new FriendsNetwork();
+        var (internet, old) = (friends.Internet, ReleasedProgram.Find(Release));
+        await friends.StartAsync(
+            await internet.AddServerAsync(server), await internet.AddHomeAsync(owner, symmetric: true),
+            await internet.AddHomeAsync(donor, symmetric: true),
+            await internet.AddHomeAsync(oldHome) with { Program = old },
+            await internet.AddServerAsync(oldServer) with { Program = old });
+        await friends.AddModelAsync(owner, mebibytes: 4);
+
+        await friends.Swarm.DonateAsync(donor, "100MB");
+        await friends.WaitUntilHeldAsync(donor);
+        await friends.Swarm.WaitForCopiesAsync(friends[oldHome], Model, 2);
+        await friends[server].AskAsync("network", "set", "--copies", "4");
+        foreach (var site in new[] { oldServer, oldHome })
+        {
+            await friends.Swarm.DonateAsync(site, "100MB");
+            await friends.WaitUntilHeldAsync(site);
+        }
+
+        await friends.RestoreAsync(oldHome);
+        foreach (var node in friends.Swarm.Nodes)
+            Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
+    }
+
     [Fact]
     public async Task OldDaemons_WithExpiredCatalogue_AreNotPenalised_AndRecoverAfterFounderUpgrades()
     {
