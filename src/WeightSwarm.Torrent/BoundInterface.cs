@@ -14,13 +14,19 @@ public sealed record BoundInterface(string Name, int Index, IReadOnlyList<IPAddr
     /// </summary>
     public bool IsLoopback { get; init; }
 
+    /// <summary>How often the link has gone up or down, which reveals an outage between two snapshots.</summary>
+    public long LinkChanges { get; init; }
+
     /// <summary>Whether another interface's subnet contains one of the addresses.</summary>
     public bool OverlapsAnother { get; init; }
 
+    /// <summary>Whether another interface has a default route, as with a VPN. Not part of equality.</summary>
+    public bool HasBypass { get; init; }
+
     /// <inheritdoc />
     public bool Equals(BoundInterface? other) =>
-        other is not null && (Name, Index, OverlapsAnother) == (other.Name, other.Index, other.OverlapsAnother) &&
-        Addresses.SequenceEqual(other.Addresses);
+        other is not null && (Name, Index, LinkChanges) == (other.Name, other.Index, other.LinkChanges) &&
+        OverlapsAnother == other.OverlapsAnother && Addresses.SequenceEqual(other.Addresses);
 
     /// <inheritdoc />
     public override int GetHashCode() => Index;

@@ -51,7 +51,10 @@ public sealed class LibtorrentEngine : ITorrentEngine
             throw new TorrentEngineException(
                 $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
                 "internet access.");
-        options = options with { Listen = ListenEndpointResolver.ResolvePort(options) };
+        // A bound engine also listens on several addresses.
+        var scope = options.FindInterface is null ? options.Listen : new IPEndPoint(IPAddress.Any, options.Listen.Port);
+        var port = ListenEndpointResolver.ResolveWildcardPort(scope).Port;
+        options = options with { Listen = new IPEndPoint(options.Listen.Address, port) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
         {

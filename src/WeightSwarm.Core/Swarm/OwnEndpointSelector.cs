@@ -57,9 +57,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         if (seen is null) return null;
         if (!isAnnounced && !IPAddress.IsLoopback(seen) && !IpAddressPrefix.IsPublic(seen))
         {
-            // The node's only peers are on the internet, and none of them can see its public address.
-            if (reachability.ProxyAddress is { } proxy && !proxy.Equals(seen) && path.ObservedAddress is null)
-                return null;
+            if (path.ObservedAddress is null && HasPeersBeyond(seen)) return null;
             // The outside ports do not exist on the LAN, so the dial-backs to them showed nothing.
             if (self.LanEndpoints.FirstOrDefault(e => e.Ip.Equals(seen)) is { Ip: not null } lan)
                 return Create(lan, !path.IsBehindNat || lan.GossipPort != own.GossipPort);
@@ -81,6 +79,11 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         // Many routers do not let two machines behind them connect through the public address.
         if (lan.Count > 0 && IsUsedByAnotherMember(observed)) yield return Create(lan[0], !path.IsBehindNat);
     }
+
+    /// <summary>Whether the node has peers on the internet, none of which sees it at the private address.</summary>
+    private bool HasPeersBeyond(IPAddress address) =>
+        IsPublic(reachability.IPv4.ObservedAddress) || IsPublic(reachability.IPv6.ObservedAddress) ||
+        reachability.ProxyAddress is { } proxy && !proxy.Equals(address);
 
     private bool IsUsedByAnotherMember(IPAddress address)
     {

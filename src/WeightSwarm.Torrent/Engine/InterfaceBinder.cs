@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
@@ -10,11 +11,16 @@ internal sealed class InterfaceBinder : IDisposable
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2);
 
+    // All uTP connections have the same source port, so a peer rejects a new one as a duplicate until the one that was
+    // cut off has timed out there, which takes two minutes or more. TCP is used meanwhile.
+    private static readonly TimeSpan _tcpOnlyPeriod = TimeSpan.FromMinutes(5);
+
     private readonly Lock _lock = new();
     private readonly NativeTorrentSession _session;
     private readonly TorrentEngineOptions _options;
     private readonly Timer _timer;
     private BoundInterface? _current;
+    private long? _cutOffAt;
     private bool _isDisposed;
 
     private InterfaceBinder(NativeTorrentSession session, TorrentEngineOptions options, BoundInterface? initial)
@@ -41,11 +47,13 @@ internal sealed class InterfaceBinder : IDisposable
         {
             if (_isDisposed) return;
             var found = _options.FindInterface!();
+            if (_cutOffAt is { } since && Stopwatch.GetElapsedTime(since) > _tcpOnlyPeriod) SetCutOff(null);
             if (found == _current) return;
+            if (_current is not null) SetCutOff(Stopwatch.GetTimestamp());
             // Close the sockets first: libtorrent would keep those of a deleted interface whose address is back.
             _session.Apply(LibtorrentSettingsBuilder.FormatBinding(_options, null));
-            Bind(found);
             if (found is not null) _session.Apply(LibtorrentSettingsBuilder.FormatBinding(_options, found));
+            Bind(found);
             _current = found;
         }
     }
@@ -54,6 +62,12 @@ internal sealed class InterfaceBinder : IDisposable
     {
         lock (_lock) _isDisposed = true;
         _timer.Dispose();
+    }
+
+    private void SetCutOff(long? timestamp)
+    {
+        _session.Apply(LibtorrentSettingsBuilder.FormatOutgoingUtp(_options.UsesInternet && timestamp is null));
+        _cutOffAt = timestamp;
     }
 
     private void Bind(BoundInterface? bound) => _session.Bind(

@@ -51,10 +51,15 @@ internal static class LibtorrentSettingsBuilder
             : bound is { OverlapsAnother: true, IsLoopback: false }
                 ? [FormattableString.Invariant($"{bound.Name}:{port}")]
             : bound.Addresses.Select(address => $"{new IPEndPoint(address, port)}");
+        var text = new StringBuilder();
         // The suffix "l" keeps the DHT, port mapping and remote trackers off the loopback socket.
-        return $"listen_interfaces={string.Join(',', outside.Prepend($"{options.Listen}l"))}\n" +
-            FormatDhtBootstrap(bound is null ? "" : GetBootstrapNodes(options));
+        Add(text, "listen_interfaces", string.Join(',', outside.Prepend($"{options.Listen}l")));
+        // The NAT-PMP socket is bound only to the address, so its packets would take any remaining route.
+        Add(text, "enable_natpmp", options.UsesInternet && bound is { HasBypass: false });
+        return text.Append(FormatDhtBootstrap(bound is null ? "" : GetBootstrapNodes(options))).ToString();
     }
+
+    public static string FormatOutgoingUtp(bool enabled) => $"enable_outgoing_utp={(enabled ? 1 : 0)}\n";
 
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 

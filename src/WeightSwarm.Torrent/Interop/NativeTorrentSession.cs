@@ -67,7 +67,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
 
     /// <summary>
     /// Sends TCP connections through an interface (empty: nowhere), and those to this machine from a loopback address.
-    /// The first call must precede the first torrent.
+    /// With an interface, also disconnects and forgets all peers. The first call must precede the first torrent.
     /// </summary>
     public void Bind(string device, IPAddress loopback)
     {

@@ -7,6 +7,7 @@
 
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
+#include <libtorrent/torrent_status.hpp>
 
 namespace ws {
 
@@ -68,6 +69,22 @@ private:
     std::shared_ptr<binding> _binding;
 };
 
+// Connections over the previous interface are dead, and attempts that failed meanwhile would delay the next one by
+// minutes. So the peers are forgotten; callers and announces supply them again.
+static void restart_peers(ws_session& session)
+{
+    std::lock_guard<std::mutex> lock(session.torrents_mutex);
+    for (auto& [tag, torrent] : session.torrents) {
+        if (!torrent.is_valid())
+            continue;
+        torrent.clear_peers();
+        if (torrent.status({}).is_finished)
+            continue;
+        torrent.force_reannounce(0, -1, lt::torrent_handle::ignore_min_interval);
+        torrent.force_dht_announce();
+    }
+}
+
 } // namespace ws
 
 extern "C" int32_t ws_session_bind(ws_session* session, ws_span device, ws_span loopback, ws_error* error) noexcept
@@ -80,6 +97,8 @@ extern "C" int32_t ws_session_bind(ws_session* session, ws_span device, ws_span 
             });
         }
         session->binding->set(std::string(ws::text_of(device)), std::string(ws::text_of(loopback)));
+        if (device.length > 0)
+            ws::restart_peers(*session);
         return 0;
     });
 }

@@ -177,7 +177,8 @@ WS_API int32_t ws_session_listen_port(ws_session* session, ws_error* error) WS_N
 /* Opens sockets on the addresses that this machine has now, and closes those on others. */
 WS_API int32_t ws_session_listen_again(ws_session* session, ws_error* error) WS_NOEXCEPT;
 /* Sends TCP connections through device (an interface name or an address; empty: nowhere), and those to 127.0.0.0/8
- * from the address loopback. The first call must precede the first torrent. Not for concurrent use. */
+ * from the address loopback. With a device, also disconnects and forgets all peers. The first call must precede the
+ * first torrent. Not for concurrent use. */
 WS_API int32_t ws_session_bind(ws_session* session, ws_span device, ws_span loopback, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_pause(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_resume(ws_session* session, ws_error* error) WS_NOEXCEPT;

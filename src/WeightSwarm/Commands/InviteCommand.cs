@@ -36,8 +36,8 @@ internal static class InviteCommand
     private static void WriteFields(Utf8JsonWriter json, InviteReply reply)
     {
         json.WriteString("invite", reply.Invite);
-        json.WriteStrings("addresses", reply.Addresses);
-        json.WriteOptional("at", reply.At);
-        json.WriteOptional("warning", reply.Warning);
+        if (reply.Addresses.Count > 0) json.WriteStrings("addresses", reply.Addresses);
+        if (reply.At.Length > 0) json.WriteString("at", reply.At);
+        if (reply.Warning.Length > 0) json.WriteString("warning", reply.Warning);
     }
 }

@@ -167,11 +167,12 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     };
 
     /// <summary>
-    /// Returns the endpoints that show where a node is: the public ones if it has any, because unrelated homes use the
-    /// same private addresses.
+    /// Returns the endpoints that show where a node is. Unrelated homes use the same private addresses, so a public
+    /// address replaces them. A public IPv6 address does not replace a private IPv4 one, which may be all that the node
+    /// shares with a neighbour that lacks IPv6.
     /// </summary>
-    private static IEnumerable<V1.Endpoint> GetLocation(V1.Node node) =>
-        node.Endpoints.Any(IsPublic) ? node.Endpoints.Where(IsPublic) : node.Endpoints;
+    private static IEnumerable<V1.Endpoint> GetLocation(V1.Node node) => node.Endpoints.Where(
+        e => IsPublic(e) || !node.Endpoints.Any(other => other.Ip.Length <= e.Ip.Length && IsPublic(other)));
 
     private static bool IsPublic(V1.Endpoint endpoint) => IpAddressPrefix.IsPublic(new IPAddress(endpoint.Ip.Span));
 

@@ -66,8 +66,8 @@ internal sealed class JoinProbe(
             "One member must be running and accept connections. The sender of the invite can forward TCP port " +
                 $"{port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and UDP) on " +
                 $"their router; then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
-            $"Or forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have them join with " +
-                $"`--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",
+            $"Or forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have the sender run " +
+                $"this command with `--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",
         ];
     }
 }

@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
 /// Asks the router to forward the gossip and BitTorrent ports (UPnP, NAT-PMP) and announces the external ports. These
-/// can vary: only one node in a home gets the default ports, and a restarted router may assign new ones. Disabled on
-/// loopback.
+/// can vary: only one node in a home gets the default ports, and a restarted router may assign new ones. A port that
+/// the owner announces takes precedence. Disabled on loopback.
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkMembershipService network,
@@ -32,7 +32,9 @@ internal sealed partial class PortMapper(
         while (true)
         {
             var now = clock.Now.MonotonicMs;
-            var ports = (Gossip: GetExternalPort(server.Port), Torrent: GetExternalPort(engine.Engine.ListenPort));
+            var ports = (
+                Gossip: options.AnnouncedGossipPort ?? GetExternalPort(server.Port),
+                Torrent: GetExternalPort(engine.Engine.ListenPort));
             var publicAddress = await inbox.QueryAsync(core => core?.PublicIPv4, stopping);
             address ??= publicAddress;
             // A new public address means that the router restarted and lost its mappings. Some providers show each peer

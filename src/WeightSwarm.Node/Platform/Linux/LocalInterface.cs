@@ -55,6 +55,19 @@ internal sealed record LocalInterface(string Name, int Index, IReadOnlyList<Inte
         }
     }
 
+    /// <summary>Returns how often the link has gone up or down; 0 if the kernel does not report it.</summary>
+    public long ReadLinkChanges()
+    {
+        try
+        {
+            return long.Parse(File.ReadAllText($"/sys/class/net/{Name}/carrier_changes"), CultureInfo.InvariantCulture);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
+
     private static LocalInterface Read(NetworkInterface source)
     {
         var properties = source.GetIPProperties();

@@ -25,6 +25,8 @@ internal static class BoundInterfaceFinder
         return addresses.Length == 0 ? null : new BoundInterface(found.Name, found.Index, addresses)
         {
             IsLoopback = found.IsLoopback,
+            LinkChanges = found.ReadLinkChanges(),
+            HasBypass = all.Any(i => i.Index != found.Index && i.HasGateway),
             OverlapsAnother = all.Where(i => i.Index != found.Index).SelectMany(i => i.Addresses)
                 .Any(other => addresses.Any(other.SharesSubnetWith)),
         };
