@@ -45,7 +45,7 @@ public class CommandLineTests
     [InlineData("'fast' is not a rate", "limits", "set", "--up", "fast")]
     [InlineData("'0' is not a rate", "limits", "set", "--up", "0")]
     [InlineData("'65536' is not a port", "daemon", "--gossip-port", "65536")]
-    [InlineData("'here' is not an IP address", "daemon", "--listen", "here")]
+    [InlineData("'10.8.0.256' is not an IP address", "daemon", "--listen", "10.8.0.256")]
     public async Task InvalidArguments_ExitWithUsageError(string message, params string[] args)
     {
         var result = await CliRun.ExecuteAsync(args);

@@ -86,7 +86,7 @@ public sealed class ConfigTests : IDisposable
     {
         var path = Write("[limits]\nupload = 3\n[network]\nhttp-port = -1\n");
         var run = new CliRun { Daemon = (_, _) => throw new InvalidOperationException("the daemon was started") };
-        var result = await run.RunAsync(["--state", _folder, "daemon", "--config", path, "--listen", "here"]);
+        var result = await run.RunAsync(["--state", _folder, "daemon", "--config", path, "--listen", "a/b"]);
         Assert.Equal(2, result.Code);
         Assert.StartsWith("weightswarm: 3 settings are invalid\n", result.Error, StringComparison.Ordinal);
         Assert.Equal(4, result.Error.TrimEnd().Split('\n').Length);

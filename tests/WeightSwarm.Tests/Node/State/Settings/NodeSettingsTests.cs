@@ -93,10 +93,11 @@ public sealed class NodeSettingsTests : IDisposable
             upload = "1 MB/s"
             """);
         var settings = NodeSettings.Read(CreateInput(
-            new() { ["WEIGHTSWARM_LISTEN"] = "here" }, ("--http-port", "65536")));
+            new() { ["WEIGHTSWARM_LISTEN"] = "a/b" }, ("--http-port", "65536")));
         Assert.Equal(
             [
-                "WEIGHTSWARM_LISTEN: 'here' is not an IP address: write an address such as 0.0.0.0, 127.0.0.1 or ::",
+                "WEIGHTSWARM_LISTEN: 'a/b' is not an IP address or an interface name: write an address such as " +
+                "0.0.0.0, 127.0.0.1 or ::, or a name that `ip link` lists, such as wg0",
                 "--http-port: '65536' is not a port: write a number from 0 to 65535",
                 $"{Path}:2: text must be quoted: write upload = \"fast\"",
                 $"{Path}:3: limits.downlaod: there is no such setting; did you mean download under [limits]?",
