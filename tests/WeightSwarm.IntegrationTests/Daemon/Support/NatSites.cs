@@ -25,8 +25,10 @@ internal sealed class NatSites : IAsyncDisposable
     {
         // `ip netns exec` gives the command its own mount namespace.
         string[] mount = ["sh", "-ec", "mount --bind \"$0\" /etc/hosts; exec \"$@\"", Work.At("hosts")];
-        var daemon = await DaemonProcess.StartAsync(
-            Work.At($"n{_daemons.Count}"), start with { Wrapper = [.. start.Wrapper, .. mount], Options = options });
+        // No machine has this address. The default bootstrap nodes would cause DNS queries, which cannot be bound.
+        start = start with { DhtNodes = ["45.250.1.1:6881"] };
+        start = start with { Wrapper = [.. start.Wrapper, .. mount], Options = options };
+        var daemon = await DaemonProcess.StartAsync(Work.At($"n{_daemons.Count}"), start);
         _daemons.Add(daemon);
         return daemon;
     }
