@@ -21,7 +21,7 @@ internal sealed class DaemonRuntimeInfo(
         Version = DaemonVersion.Text,
         StateFolder = state.FolderPath,
         StartedMs = (ulong)StartedMs,
-        Listen = options.Listen.ToString(),
+        Listen = options.ListenText,
         ListenAddresses = { options.ListenAddresses.Select(a => a.ToString()) },
         Ports = new Ports
         {
