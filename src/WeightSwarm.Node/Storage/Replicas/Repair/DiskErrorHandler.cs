@@ -44,7 +44,7 @@ internal sealed partial class DiskErrorHandler(
             foreach (var slice in slices.Where(replica.Held.Contains))
                 holdings.MarkSuspect(replica, slice, error.Message);
         if (isTemporary) warnings.SetTooManyOpenFiles($"{error.File}: {error.Message}");
-        else await BlameAsync(replica, error, FindSuspectFolders(replica, slices, isWrite), stopping);
+        else await BlameAsync(replica, error, slices, isWrite, stopping);
         replica.StopRepairs();
         await fetcher.CancelAllAsync(replica, stopping);
         // On a full volume the engine goes on serving, and the next fetch restarts it.
@@ -82,8 +82,12 @@ internal sealed partial class DiskErrorHandler(
     }
 
     private async Task BlameAsync(
-        LocalReplica replica, TorrentFileError error, List<ReplicaFolder> folders, CancellationToken stopping)
+        LocalReplica replica, TorrentFileError error, List<int> slices, bool isWrite, CancellationToken stopping)
     {
+        var folders = FindSuspectFolders(replica, slices, isWrite);
+        // A file that was deleted or truncated says nothing about writes, and its repair needs them.
+        var isBadFile = !isWrite && !error.IsDiskError && slices.Count > 0
+            && !slices.Exists(slice => replica[slice] is SliceState.Fetching or SliceState.Flushing);
         foreach (var folder in folders)
         {
             var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
@@ -95,6 +99,7 @@ internal sealed partial class DiskErrorHandler(
                 warnings.SetFileError(
                     folder.SaveFolder, $"{replica.Entry.Model}: {file}", new IOException(error.Message, error.Errno),
                     file);
+            if (isBadFile) continue;
             // With several candidates, verifying the suspect slices shows which disk is broken.
             await BackOffAsync(folder, error.IsDiskError && folders.Count == 1, $"{file}: {error.Message}", stopping);
         }

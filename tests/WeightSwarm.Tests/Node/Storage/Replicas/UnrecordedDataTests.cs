@@ -99,6 +99,23 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task FailedRead_OfADeletedFile_LeavesTheDonationWritableForTheRepair()
+    {
+        await _rig.HoldAsync(0, 1);
+        var error = new TorrentFileError(_rig.Loaded.Key, _rig.GetFilePath("a"), "No such file", NoSpace: false)
+        {
+            AdditionId = _rig.Loaded.Addition,
+            Errno = 2,
+        };
+
+        _rig.Queue.Post(new ReplicaWorkQueue.EngineEvent(error));
+        await _rig.Queue.ReconcileAsync();
+
+        Assert.Equal(SliceState.Suspect, _rig.Loaded[0]);
+        Assert.NotNull(_rig.Get<DonationLedger>().TryReserve(_rig.Donation.Id, 1));
+    }
+
+    [Fact]
     public async Task DeadlineThatPassesWhileTheDiskIsAway_IsCancelled()
     {
         await _rig.HoldAsync(0, 1);
