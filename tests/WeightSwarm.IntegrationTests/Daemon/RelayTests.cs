@@ -21,16 +21,19 @@ public sealed class RelayTests
                 Options = ["--announce-host", NatInternet.GetPublicAddress(0)],
             },
             await friends.Internet.AddHomeAsync(Holder, symmetric: true));
+        await friends.WaitUntilBehindNatAsync(Holder);
         await friends.AddModelAsync(Holder, mebibytes: 2);
 
         await friends.RestoreAsync(0);
     }
 
     [NamespaceFact]
+    [Trait("takes", "long")]
     public async Task RoutersThatKeepPorts_TransferDirectly()
     {
         const int mebibytes = 32;
-        await using var friends = await StartAsync(symmetric: false, mebibytes);
+        // The relay may carry the first pieces, and is slow so that it cannot carry them all.
+        await using var friends = await StartAsync(symmetric: false, mebibytes, "rate = \"100 kB/s\"");
 
         await friends.RestoreAsync(Reader);
         await friends.Swarm.DonateAsync(Reader, "100MB");

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
@@ -25,6 +26,9 @@ internal sealed class HolderConnector(
     // connections nearly always accepts BitTorrent too, so it gets longer.
     private const long GraceMs = 5_000, DialableGraceMs = 15_000;
 
+    // This node's router must be open before the holder dials back, and the engine dials only every half second.
+    private const long PunchLeadMs = 700, PunchPeriodMs = 30_000;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
 
@@ -41,17 +45,31 @@ internal sealed class HolderConnector(
             core => (ModelSourcePeerFinder.GetSourceAddresses(core, model), FindHolders(core, model, wanted),
                 core?.Charter?.Policy.Timings ?? Timings.Real),
             cancellation);
-        foreach (var address in addresses) await engine.ConnectPeerAsync(key, address, cancellation);
-        await connectBack.CallAsync(model, engine, cancellation);
-        if (options.IsLoopbackOnly || holders.Count == 0) return;
+        if (options.IsLoopbackOnly || holders.Count == 0)
+        {
+            foreach (var address in addresses) await engine.ConnectPeerAsync(key, address, cancellation);
+            await connectBack.CallAsync(model, engine, cancellation);
+            return;
+        }
         foreach (var holder in holders.Where(holder => !holder.IsDialable).Take(MaxCalled))
             peers.ConnectInBackground(holder.Id);
-        if (await engine.GetStatusAsync(key, cancellation) is not { State: TorrentState.Downloading } status) return;
+        var status = await engine.GetStatusAsync(key, cancellation);
+        if (status is null or { State: TorrentState.Checking }) return;
         var download = GetDownload(engine.ListenPort, model);
         download.Schedule.Update(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs);
-        var due = holders.Where(holder => download.Schedule.IsDue(holder.IsDialable
-            ? Math.Min(DialableGraceMs, timings.RestoreTimeoutMs / 2)
-            : Math.Min(GraceMs, timings.RestoreTimeoutMs / 5))).ToList();
+        var due = holders.FindAll(holder => status.State == TorrentState.Downloading && download.Schedule.IsDue(
+            holder.IsDialable ? Math.Min(DialableGraceMs, timings.RestoreTimeoutMs / 2)
+                : Math.Min(GraceMs, timings.RestoreTimeoutMs / 5)));
+
+        // If a holder dials back while this node is dialling it, libtorrent keeps the working connection only if this
+        // engine has the higher port. Otherwise a DHT query from the same socket opens the router instead.
+        var contested = holders.Except(due).Where(holder => !holder.IsDialable).SelectMany(holder => holder.Addresses)
+            .Where(address => IpAddressPrefix.IsPublic(address.Address) && address.Port >= engine.ListenPort).ToList();
+        foreach (var address in addresses.Except(contested)) await engine.ConnectPeerAsync(key, address, cancellation);
+        if (download.Schedule.ActiveMs < PunchPeriodMs)
+            foreach (var address in contested.Take(MaxCalled))
+                await engine.AddDhtNodeAsync(address, cancellation);
+        if (download.Schedule.ActiveMs >= PunchLeadMs) await connectBack.CallAsync(model, engine, cancellation);
         if (due.Count == 0 && download.Tunnels.Count == 0) return;
 
         var direct = FindConnected(holders, await engine.GetPeersAsync(key, cancellation) ?? []);

@@ -30,7 +30,8 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
             core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n))
                 .ToList(),
             cancellation);
-        foreach (var holder in behindNat.Intersect(sessions.Peers).Where(holder => IsDue(holder, model, engine.ListenPort)))
+        var connected = behindNat.Intersect(sessions.Peers);
+        foreach (var holder in connected.Where(holder => IsDue(holder, model, engine.ListenPort)))
             sessions.SendTo(holder, stream => new Frame
             {
                 Call = new Call

@@ -12,8 +12,8 @@ internal sealed partial class TunnelDialer(
     private const int MaxRelaysTried = 3;
 
     /// <summary>
-    /// Returns the nodes at whose gossip port a tunnel to the target can be made, best first: the target, this node,
-    /// then relays. The first two apply only to model data, since a direct gossip stream needs no tunnel.
+    /// Returns the nodes at whose gossip port a tunnel to the target can be made, best first: the target and this
+    /// node, then relays. The first two apply only to model data, since a direct gossip stream needs no tunnel.
     /// </summary>
     public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
     {
@@ -21,7 +21,10 @@ internal sealed partial class TunnelDialer(
             return [];
         List<NodeId> routes = [];
         if (forData && node.IsDialable) routes.Add(target);
-        if (forData && !core.IsBehindNat) routes.Add(core.Self);
+        // A target that has dialled this node can do so again, whatever its record says about itself.
+        if (forData && core.Peers.Any(p => p.Peer == target && p is { IsOutbound: false, IsRelayed: false }))
+            routes.Insert(0, core.Self);
+        else if (forData && !core.IsBehindNat) routes.Add(core.Self);
         return [.. routes, .. RelaySelector.Select(view, target).Where(r => r != core.Self).Take(MaxRelaysTried)];
     }
 

@@ -12,16 +12,20 @@ internal sealed class TunnelSchedule
     // A download is polled every second, so a longer gap means that it has been idle.
     private const long IdleGapMs = 5_000;
 
-    private long _received = -1, _done = -1, _quietSinceMs, _retryAtMs = long.MinValue;
+    private long _received = -1, _done = -1, _activeSinceMs, _quietSinceMs, _retryAtMs = long.MinValue;
     private int _attempts;
 
     /// <summary>The time of the last call to <see cref="Update"/>.</summary>
     public long UpdatedMs { get; private set; } = long.MinValue / 2;
 
+    /// <summary>How long the download has been running since it was last idle.</summary>
+    public long ActiveMs => UpdatedMs - _activeSinceMs;
+
     /// <summary>Records the download's totals: all payload bytes received, and bytes of complete pieces.</summary>
     public void Update(long received, long done, long nowMs)
     {
-        if (received != _received || nowMs - UpdatedMs > IdleGapMs) _quietSinceMs = nowMs;
+        if (nowMs - UpdatedMs > IdleGapMs) _activeSinceMs = _quietSinceMs = nowMs;
+        if (received != _received) _quietSinceMs = nowMs;
         if (done != _done) (_attempts, _retryAtMs) = (0, long.MinValue);
         (_received, _done, UpdatedMs) = (received, done, nowMs);
     }
