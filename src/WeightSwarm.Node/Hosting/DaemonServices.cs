@@ -19,7 +19,6 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -170,8 +169,6 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<DiagnosticCollector>()
         .AddSingleton<PortForwardingAdvice>()
-        .AddSingleton<RelayStatistics>()
-        .AddSingleton<MonthlyTrafficCounter>()
         .AddSingleton<LatestDiagnostics>()
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()

@@ -40,10 +40,12 @@ internal static class NetworkingServices
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
         .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
+        .AddSingleton<MonthlyTrafficCounter>()
         .AddSingleton<TrafficMeter>();
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services
         .AddSingleton<RelayPolicy>()
+        .AddSingleton<RelayStatistics>()
         .AddSingleton<TunnelTransport>()
         .AddSingleton<TunnelRendezvous>()
         .AddSingleton<TunnelAcceptor>()

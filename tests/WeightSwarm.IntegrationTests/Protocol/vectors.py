@@ -159,7 +159,8 @@ def frames(cast):
              ("answer", {"nonce": bytes(16), "state": 4}), ("reached", {"dialled": True}),
              ("call", {"model": cast.model, "port": 6891}),
              ("membership", {"proof": hmac.digest(
-                 cast.network, b"weightswarm/membership/1\0" + bytes([1]) * 32 + bytes([2]) * 32, "sha256")})]
+                 cast.network, b"weightswarm/membership/1\0" + bytes([1]) * 32 + bytes([2]) * 32, "sha256")}),
+             ("tunnel_offer", {"ticket": bytes(range(16))})]
     return {"frames": [{"kind": name, "fields": fields, "frame": wire.message("Frame", {name: fields})}
                        for name, fields in kinds],
             "short_id": {"id": cast.model, "value": int.from_bytes(cast.model[:8], "big"),

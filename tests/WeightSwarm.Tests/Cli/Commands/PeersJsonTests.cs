@@ -35,6 +35,7 @@ public class PeersJsonTests
               "node_id": "{{Samples.NodeA}}",
               "address": "127.0.0.1:9",
               "neighbour": true,
+              "relayed": false,
               "connected": true,
               "liveness": "online",
               "absent_seconds": 0,
