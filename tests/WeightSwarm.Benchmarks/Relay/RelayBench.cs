@@ -61,7 +61,7 @@ internal static class RelayBench
             var id = ReadText(Ask(site, "status"), "node_id");
             await RetryAsync(() => Ask(RelaySite, "network", "curator", "add", id));
             await RetryAsync(() => Ask(site, "add", Path.Combine(scratch.Work, model), "--name", $"org/{model}",
-                "--licence", "MIT"));
+                "--licence", "MIT", "--force"));
             await RetryAsync(() => Ask(ReaderSite, "show", $"org/{model}"));
         }
 
