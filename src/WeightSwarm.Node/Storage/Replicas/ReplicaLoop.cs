@@ -32,19 +32,24 @@ internal sealed class ReplicaLoop(
     ReplicaStatePoller update,
     ReplicaReconciler reconciler, SliceMover mover, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
-    private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
+        var processing = ProcessQueueAsync(stopping);
         try
         {
             // The first task to finish ends the loop, which stops the daemon.
-            await await Task.WhenAny(
-                PumpEventsAsync(stopping), PumpRefreshesAsync(stopping), ProcessQueueAsync(stopping), queue.Failed);
+            await await Task.WhenAny(PumpEventsAsync(stopping), PumpRefreshesAsync(stopping), processing, queue.Failed);
         }
         finally
         {
             queue.Close();
+            // The current item may be writing to a donation or to the database, which is closed next. The timeout is
+            // for a disk that hangs.
+            if (stopping.IsCancellationRequested)
+                await processing.WaitAsync(_stopTimeout, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -71,6 +76,8 @@ internal sealed class ReplicaLoop(
 
     private async Task ProcessQueueAsync(CancellationToken stopping)
     {
+        // Work that is already queued must not delay the start of the pumps.
+        await Task.Yield();
         await foreach (var work in queue.Reader.ReadAllAsync(stopping)) await DispatchAsync(work, stopping);
     }
 

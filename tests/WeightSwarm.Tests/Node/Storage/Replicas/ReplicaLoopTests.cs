@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
@@ -16,6 +17,27 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     private readonly ReplicaRig _rig = new();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Stop_WaitsForTheWorkInProgress()
+    {
+        await _rig.HoldAsync(0);
+        var (started, steps) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0);
+        var proceed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = _rig.Queue.InvokeAsync(async stopping =>
+        {
+            using var registration = stopping.Register(proceed.SetResult);
+            started.SetResult();
+            await proceed.Task;
+            for (; steps < 200; steps++) await Task.Yield();
+            return true;
+        });
+        await started.Task;
+
+        await _rig.Get<ReplicaLoop>().StopAsync(CancellationToken.None);
+
+        Assert.Equal(200, steps);
+    }
 
     [Fact]
     public async Task Fetched_IsFlushedAndRecorded_BeforeItIsAdvertised()
