@@ -45,10 +45,12 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         await swarm[2].AskAsync("restore", model, At("before"));
         ModelFolder.AssertSame(folder, At("before"));
         AssertFound(await swarm[1].RunAsync("verify", model), swarm[1], fault, bad, model);
+        // The log is written asynchronously, so it can lag behind the status.
         await swarm.UntilAsync(
-            async () => GetSliceLogLines(swarm[1], model)
-                .Any(line => line.Contains("held again", StringComparison.Ordinal))
-                && await Swarm.CountSlicesAsync(swarm[1]) == others + Slices, "every slice to be held again", model);
+            async () => await Swarm.CountSlicesAsync(swarm[1]) == others + Slices
+                && GroupLogLinesBySlice(swarm[1], model) is [_, ..] slices
+                && slices.TrueForAll(lines => lines.Any(line => line.Contains("held again", StringComparison.Ordinal))),
+            "every slice to be held again", model);
 
         AssertOrder(swarm[1], model);
         Assert.True(
@@ -224,9 +226,7 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
     /// </summary>
     private static void AssertOrder(DaemonProcess node, string model = Model)
     {
-        var lines = GetSliceLogLines(node, model)
-            .GroupBy(line => line[line.IndexOf($"{model}: slice ", StringComparison.Ordinal)..].Split(' ')[2])
-            .ToList();
+        var lines = GroupLogLinesBySlice(node, model);
         Assert.NotEmpty(lines);
         foreach (var slice in lines)
         {
@@ -238,6 +238,12 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         }
         Assert.Contains(lines.SelectMany(l => l), line => line.Contains("fetched again", StringComparison.Ordinal));
     }
+
+    private static List<IGrouping<string, string>> GroupLogLinesBySlice(DaemonProcess node, string model) =>
+    [
+        .. GetSliceLogLines(node, model)
+            .GroupBy(line => line[line.IndexOf($"{model}: slice ", StringComparison.Ordinal)..].Split(' ')[2]),
+    ];
 
     /// <summary>Returns the node's log lines about the state of a model's slices.</summary>
     private static IEnumerable<string> GetSliceLogLines(DaemonProcess node, string model) =>
