@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>What this node's record says about relays. Thread-safe.</summary>
+/// <summary>Determines the relay flags in this node's record. Thread-safe.</summary>
 internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, WorkPauseGate pause)
 {
     public bool UsesRelays => !options.IsLoopbackOnly;

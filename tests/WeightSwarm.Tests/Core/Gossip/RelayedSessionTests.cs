@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>What a stream through a relay may be used for, and which relays are chosen.</summary>
+/// <summary>Tests the restrictions on relayed streams, and relay selection.</summary>
 public sealed class RelayedSessionTests
 {
     private const int Peer = 2;
