@@ -92,6 +92,7 @@ internal static class DaemonServices
         .AddSingleton<DownloadedModelImporter>()
         .AddSingleton<DonatedVolumeMonitor>()
         .AddSingleton<DiskErrorHandler>()
+        .AddSingleton<AdjacentDamageFinder>()
         .AddSingleton<SliceRepair>()
         .AddSingleton<TorrentEngineEventHandler>()
         .AddSingleton<OriginFallbackManager>()

@@ -22,7 +22,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
-    DiskHealthMonitor disks,
+    DiskHealthMonitor disks, AdjacentDamageFinder adjacent,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
     SliceFlusher flusher, InPlaceFileServer inPlace, SharedFileDamagePropagator shared, DonatedVolumeMonitor volumes,
     DonatedReplicaLoader loader, ILogger<SliceRepair> log)
@@ -119,6 +119,7 @@ internal sealed partial class SliceRepair(
     private async Task RepairAsync(LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         var slice = finding.Slice;
+        await adjacent.WithdrawDamagedNeighboursAsync(replica, finding);
         replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
         var folder = replica.GetFolder(slice);
         // Never write to a disk that has read errors, or to the owner's files.

@@ -88,6 +88,33 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.GetFilePath("a")));
     }
 
+    /// <summary>File "a" ends with piece 4, the first of slice 1.</summary>
+    [Theory]
+    [InlineData(0, 3, 4)]
+    [InlineData(1, 4, 3)]
+    public async Task DamageAtTheEdgeOfASlice_WithdrawsTheNeighbour_IfItContinuesThere(int slice, int piece, int next)
+    {
+        await _rig.HoldAsync(0, 1);
+        await CorruptAsync(piece);
+        await CorruptAsync(next);
+
+        await ReportFindingAsync(slice, new BadPiece(piece, PieceFault.HashMismatch, "a", "a has other bytes"));
+
+        Assert.Equal(SliceState.Suspect, _rig.Loaded[1 - slice]);
+        Assert.DoesNotContain((byte)1, _rig.Loaded.GetPriorities());
+    }
+
+    [Fact]
+    public async Task DamageAtTheEdgeOfASlice_LeavesAnIntactNeighbourHeld()
+    {
+        await _rig.HoldAsync(0, 1);
+        await CorruptAsync(piece: 3);
+
+        await ReportFindingAsync(slice: 0, new BadPiece(3, PieceFault.HashMismatch, "a", "a has other bytes"));
+
+        Assert.Equal((SliceState.Fetching, SliceState.Held), (_rig.Loaded[0], _rig.Loaded[1]));
+    }
+
     [Fact]
     public async Task OnlySource_ThatSentABadPiece_IsRetried()
     {
@@ -202,6 +229,13 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Assert.Empty(warnings.All);
         Assert.Equal([moved], _rig.Store.Models.List().Select(local => local.Key.Folder));
         await _rig.WaitForStepAsync("core: held [0 1]", times: 2);
+    }
+
+    private async Task CorruptAsync(int piece)
+    {
+        await using var file = File.OpenWrite(_rig.GetFilePath("a"));
+        file.Position = piece * ScrubbedModel.Piece;
+        file.WriteByte((byte)~ScrubbedModel.Files[0].Content[file.Position]);
     }
 
     private Task ReportFindingAsync(int slice, params BadPiece[] bad) =>

@@ -1,0 +1,34 @@
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// Follows damage across slice boundaries. A replaced file or a bad run of sectors does not end where a slice does.
+/// Finding the rest only at the next scrub would keep a bad slice advertised, and would interrupt the first repair.
+/// </summary>
+internal sealed class AdjacentDamageFinder(Func<IScrubReader> readers, StoredSliceTracker holdings)
+{
+    /// <summary>
+    /// Reads the piece next to each bad piece at the edge of a slice, and withdraws the neighbouring slice if that
+    /// piece is bad too. Reads at most two pieces.
+    /// </summary>
+    public async Task WithdrawDamagedNeighboursAsync(LocalReplica replica, SliceVerificationResult finding)
+    {
+        var (first, count) = replica.Entry.GetPieceRange(finding.Slice);
+        if (finding.Bad.Any(bad => bad.Piece == first)) await CheckAsync(replica, first - 1);
+        if (finding.Bad.Any(bad => bad.Piece == first + count - 1)) await CheckAsync(replica, first + count);
+    }
+
+    private async Task CheckAsync(LocalReplica replica, int piece)
+    {
+        if (piece < 0 || piece >= replica.Entry.Pieces) return;
+        var slice = replica.Entry.GetSliceIndex(piece);
+        if (replica[slice] != SliceState.Held) return;
+        var model = replica.GetSnapshot(replica.GetFolder(slice));
+        var (_, bad) = await Task.Run(new SliceVerifier(model, slice, piece, readers(), startedMs: 0).VerifyNextPiece);
+        // A file that cannot be opened for now says nothing about its contents.
+        if (bad is { Fault: not (PieceFault.AccessDenied or PieceFault.TooManyOpenFiles) })
+            holdings.MarkSuspect(replica, slice, bad.Detail);
+    }
+}
