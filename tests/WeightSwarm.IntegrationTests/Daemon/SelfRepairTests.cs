@@ -20,7 +20,8 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
     private static readonly TimeSpan _scrubTimeout = TimeSpan.FromMinutes(7);
 
     /// <summary>
-    /// All five cases share a donation. Two of them look like disk corruption; a third such case would drain it.
+    /// All five cases share a donation. Two of them look like disk corruption; a third such case would drain it. No
+    /// restore runs during the repair: as a second source, it would make BitTorrent request some blocks twice.
     /// </summary>
     [Theory]
     [InlineData("flip", "wrong", 1, 1)]
@@ -42,8 +43,6 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         var file = FindCopy(swarm, 1, Path.Combine(folder, Shard));
 
         await DamageAsync(how, file, At("elsewhere"));
-        await swarm[2].AskAsync("restore", model, At("before"));
-        ModelFolder.AssertSame(folder, At("before"));
         AssertFound(await swarm[1].RunAsync("verify", model), swarm[1], fault, bad, model);
         // The log is written asynchronously, so it can lag behind the status.
         await swarm.UntilAsync(
@@ -73,6 +72,25 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
 
         await swarm[0].RestartAsync();
         foreach (var node in swarm.Nodes) await swarm.WaitForPeersAsync(node, 2);
+    }
+
+    [Fact]
+    public async Task Restore_ReturnsTheOriginal_WhileAHolderHasEveryKindOfDamage()
+    {
+        string[] kinds = ["flip", "hole", "truncate", "delete", "replace"];
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
+        await swarm.DonateAsync(1, "100MB");
+        var folder = swarm.At("model");
+        ModelFolder.Create(folder, seed: 1, shards: kinds.Length, ShardMiB * ModelFolder.MiB);
+        await swarm.AddAsync(0, folder, Model);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        var files = Enumerable.Range(1, kinds.Length)
+            .Select(n => FindCopy(swarm, 1, Path.Combine(folder, $"model-{n:00000}-of-00005.bin"))).ToList();
+
+        foreach (var (how, file) in kinds.Zip(files)) await DamageAsync(how, file, swarm.At("elsewhere"));
+        await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
+
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
 
     [Fact]
