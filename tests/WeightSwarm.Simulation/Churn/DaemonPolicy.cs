@@ -330,8 +330,8 @@ internal sealed class DaemonPolicy : ChurnPolicy
             Slice = number % World.Setting.SlicesPerModel,
             Tally = deficit.Tally,
             Bytes = ChurnSettings.SliceBytes,
-            Score = RendezvousHashing.ComputeScore(
-                digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes)),
+            Score = GetScore(node, number),
+            Order = (GetScore(node, number), 0),
             Candidates = new FetchCandidateRank(rank, World.Present.Count, 0),
             JitterMs = RendezvousHashing.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
                 World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),

@@ -17,4 +17,7 @@ internal readonly record struct FetchCandidateRank(int Rank, int Others, int Ful
     /// spread the replicas better, or if all nodes must first see each other's fetch announcements.
     /// </summary>
     public int PassesToYield { get; init; }
+
+    /// <summary>Number of other eligible nodes that are fetching the model or have room for all of it.</summary>
+    public int Fitting { get; init; }
 }

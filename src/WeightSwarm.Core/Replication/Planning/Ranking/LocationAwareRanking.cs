@@ -2,12 +2,12 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
 /// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries:
-/// nodes in the locations with the fewest replicas first, then by rendezvous hash score. Each ranked node is counted as
-/// a replica at its location, so the remaining order does not change when the first ones start fetching.
+/// nodes in the locations with the fewest replicas first, then by <see cref="PlacementOrder"/>. Each ranked node is
+/// counted as a replica at its location, so the remaining order does not change when the first ones start fetching.
 /// </summary>
 /// <param name="locations">Location counts of the slice's replicas and claims.</param>
 /// <param name="candidates">Positions in the node index, ascending.</param>
-/// <param name="scores">The score of each candidate.</param>
+/// <param name="scores">The sort key of each candidate.</param>
 /// <param name="eligible">Whether each candidate is eligible.</param>
 /// <param name="self">This node's position in the node index, or -1.</param>
 internal sealed class LocationAwareRanking(

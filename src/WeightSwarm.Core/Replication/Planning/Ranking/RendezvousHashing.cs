@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Weighted rendezvous hashing, which ranks the candidate nodes for a model slice without any communication. <para>
-/// Every node computes the same score for each candidate from the epoch salt, the placement group and the node id, and
+/// Weighted rendezvous hashing, which ranks candidate nodes and competing claims without any communication. <para>
+/// Every node computes the same score for each candidate from the epoch salt, a group of slices and the node id, and
 /// the lowest score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as
 /// often. Adding or removing a node changes no other score, so nodes with slightly different views agree on almost the
 /// whole ranking. </para> <para> Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties
@@ -22,13 +22,13 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// </summary>
 public static class RendezvousHashing
 {
-    /// <summary>Consecutive model slices placed on the same nodes, since a model needs all its slices.</summary>
+    /// <summary>Number of consecutive model slices for which a node's claims carry the same score.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>Model slices placed together, for models larger than <see cref="LargeModelBytes"/>.</summary>
+    /// <summary>Number of slices in a group, for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>Size above which a model's slices are placed on nodes in larger groups: 500 GiB.</summary>
+    /// <summary>Size above which a model's slices form larger groups: 500 GiB.</summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
@@ -36,7 +36,7 @@ public static class RendezvousHashing
     private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
 
     /// <summary>
-    /// Computes a node's score for a group of model slices that are placed together, from the epoch's salt,
+    /// Computes a node's score for a group of model slices, from the epoch's salt,
     /// <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1). Lower is better.
     /// </summary>
     public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
@@ -57,7 +57,7 @@ public static class RendezvousHashing
     /// <summary>Mixes a node id into a digest that is reused for all groups.</summary>
     public static ulong ComputeNodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
 
-    /// <summary>Returns the key of a model slice's group (consecutive slices placed on the same nodes).</summary>
+    /// <summary>Returns the key of a model slice's group (consecutive slices that share a score).</summary>
     public static Hash256 GetGroupKey(Entry model, int slice)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
@@ -66,7 +66,7 @@ public static class RendezvousHashing
         return Hash256.Compute(name);
     }
 
-    /// <summary>Returns how many consecutive slices of a model are placed on the same nodes.</summary>
+    /// <summary>Returns how many consecutive slices of a model share a score.</summary>
     public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>

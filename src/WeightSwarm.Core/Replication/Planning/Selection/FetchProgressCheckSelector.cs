@@ -37,23 +37,28 @@ internal sealed class FetchProgressCheckSelector(PlannerNodeTable nodes, Replica
             var claim = claims[i];
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
-            if (claim.IsSuspect || IsDue(claim, tally, count, ttl) && (isNext ??= mayTake() && IsNext(tally, slice)))
+            if (claim.IsSuspect || IsDue(claim, tally, ttl) && (isNext ??= mayTake() && IsNext(tally, slice, count)))
                 _found.Add(new FetchProgressCheck(new ReplicaKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
         }
     }
 
-    private bool IsDue(SliceFetchAnnouncement claim, ModelReplicaCounter tally, SliceReplicaTally count, long ttlMs)
+    private bool IsDue(SliceFetchAnnouncement claim, ModelReplicaCounter tally, long ttlMs)
     {
-        if (count.Need > 0 || nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
+        if (nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
         foreach (var (valid, _) in tally.ValidClaims)
             if (valid.Node == claim.Node)
                 return true;
         return false;
     }
 
-    private bool IsNext(ModelReplicaCounter tally, int slice)
+    private bool IsNext(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
     {
         candidates.SelectGroup(tally.Model.Entry, slice);
-        return candidates.Peek(tally.Model.Entry.GetSliceBytes(slice)).Rank < Challengers;
+        var bytes = tally.Model.Entry.GetSliceBytes(slice);
+        var workers = candidates.FindWorkersAhead(tally, count, bytes);
+        // With a need that nobody covers, this node is about to fetch the slice whatever the claim is worth.
+        if (count.Need > 0 && workers.GetPatience(count) == 0) return false;
+        // Workers do not take up the places, or a few dishonest ones could be each other's only challengers.
+        return candidates.Peek(bytes).Rank - workers.Count < Challengers;
     }
 }

@@ -14,9 +14,14 @@ internal sealed record ReplicaDeficit
     public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
-    /// <summary>This node's rendezvous hash score for the model slice; lower is better.</summary>
+    /// <summary>The score that this node's claim would carry; lower is better.</summary>
     public required ulong Score { get; init; }
+    /// <summary>This node's score for the model, and the slice's place in this node's run through it.</summary>
+    public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
+    public WorkersAhead Workers { get; init; }
+    /// <summary>Whether this node is already working through the model.</summary>
+    public bool IsStarted { get; init; }
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
@@ -31,13 +36,15 @@ internal sealed record ReplicaDeficit
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// Orders model slices for repair: recently added models last, whoever added them; then by urgency, fewest replicas
-    /// and fewest online replicas; then by this node's rank and score, so that nodes start on different slices.
+    /// Orders model slices for repair: recently added models last, whoever added them; then by urgency and fewest
+    /// replicas; then models that this node has started, and fewest online replicas; then by this node's rank and
+    /// score, so that nodes start on different models.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {
-        var order = (a.IsAddition, a.Urgency, a.Copies, a.Tally.Counts.Online, a.Candidates.Rank, a.Score)
-            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Tally.Counts.Online, b.Candidates.Rank, b.Score));
+        var order = (a.IsAddition, a.Urgency, a.Copies, !a.IsStarted, a.Tally.Counts.Online, a.Candidates.Rank)
+            .CompareTo((b.IsAddition, b.Urgency, b.Copies, !b.IsStarted, b.Tally.Counts.Online, b.Candidates.Rank));
+        if (order == 0) order = a.Order.CompareTo(b.Order);
         if (order != 0) return order;
         var model = a.Model.ModelId.CompareTo(b.Model.ModelId);
         return model != 0 ? model : a.Slice.CompareTo(b.Slice);

@@ -7,29 +7,29 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Predicts which node will fetch a model slice: the first eligible one in rendezvous hash order. It prefers
+/// Predicts which node will fetch a model slice: the first eligible one in placement order. It prefers
 /// established nodes to new, untrusted ones, then nodes subscribed to the model's catalogue shard, then nodes in
-/// locations with few replicas (<see cref="LocationReplicaCounts"/>). Scores are computed once per placement group.
+/// locations with few replicas (<see cref="LocationReplicaCounts"/>).
 /// </summary>
 internal sealed class ReplicaPlacementPredictor
 {
     private readonly PlannerNodeTable _nodes;
     private readonly int[] _candidates;
-    private readonly ulong[] _scores;
-    private (Hash256 Model, int Group) _group = (default, -1);
+    private readonly ulong[] _keys;
+    private (Hash256 Model, int Slice)? _last;
     private int _bucket = CatalogueShard.None;
 
     public ReplicaPlacementPredictor(PlannerNodeTable nodes)
     {
         _nodes = nodes;
         _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
-        _scores = new ulong[_candidates.Length];
+        _keys = new ulong[_candidates.Length];
     }
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
     public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
     {
-        SelectGroup(model, slice);
+        SelectModel(model, slice);
         var best = -1;
         for (var i = 0; i < _candidates.Length; i++)
         {
@@ -50,19 +50,17 @@ internal sealed class ReplicaPlacementPredictor
         return (
             _nodes.OnProbation[node], !_nodes.FollowsBucket(node, _bucket), _nodes.Locations?.GetCrowding(node)
             ?? ExceededLocationLimits.None,
-            _scores[candidate]);
+            _keys[candidate]);
     }
 
-    private void SelectGroup(Entry model, int slice)
+    private void SelectModel(Entry model, int slice)
     {
-        var group = (model.ModelId, slice / RendezvousHashing.GetGroupSize(model));
-        if (group == _group) return;
-        _group = group;
+        // The order stays fixed during one copy, as it does for a node that is working through the model.
+        var isSameCopy = _last is { } last && last.Model == model.ModelId && last.Slice < slice;
+        _last = (model.ModelId, slice);
+        if (isSameCopy) return;
         _bucket = _nodes.GetBucket(model);
-        var order = RendezvousHashing.ComputeOrderDigest(
-            _nodes.View.EpochSalt, RendezvousHashing.GetGroupKey(model, slice));
-        for (var i = 0; i < _candidates.Length; i++)
-            _scores[i] = RendezvousHashing.ComputeScore(
-                order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
+        var order = new PlacementOrder(_nodes, model);
+        for (var i = 0; i < _candidates.Length; i++) _keys[i] = order.GetKey(_candidates[i]);
     }
 }

@@ -44,15 +44,17 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         {
             var (deficit, order) = (deficits[i], deficits[i].Candidates);
             if (deficit.Obstacle is not null || order.Others + order.Full == 0) continue;
+            var isOwn = own.Contains((deficit.Model.ModelId, deficit.Slice));
             deficits[i] = deficit with
             {
-                Candidates = own.Contains((deficit.Model.ModelId, deficit.Slice))
+                Candidates = isOwn
                     ? order with { Rank = 0, PassesToYield = FetchCandidateRank.PassesToBeSeen }
                     : order with
                     {
                         Rank = Math.Max(1, order.Rank),
                         PassesToYield = 2 * FetchCandidateRank.PassesToBeSeen
                     },
+                Workers = isOwn ? default : deficit.Workers,
             };
         }
     }

@@ -9,9 +9,10 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>
 /// The second half of a planner pass: decides what to do about each deficit (a model slice with too few replicas).
 /// <para> All candidate nodes see a deficit at about the same time, so each waits for its turn. The first ranks in
-/// rendezvous order act immediately, and each later rank one step later. A wait ends when enough nodes have announced a
+/// placement order act immediately, and each later rank one step later. A wait ends when enough nodes have announced a
 /// fetch: </para> <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code> <para>The wait
-/// restarts whenever this node's turn moves forward; see <see cref="SliceFetchWaitState"/>.</para> <para> For urgent
+/// restarts whenever this node's turn moves forward; see <see cref="SliceFetchWaitState"/>. The turns do not
+/// start while enough nodes ahead are working through the model (<see cref="WorkersAhead"/>).</para> <para> For urgent
 /// repairs a step is shorter than the interval between passes, so a higher-ranked node may not have planned yet. That
 /// is normally harmless, but a node in a crowded location (<see cref="LocationReplicaCounts"/>) waits a few more passes
 /// to let less crowded ones go first (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules
@@ -33,6 +34,7 @@ internal sealed class SliceFetchScheduler(
     private readonly Timings _timings = nodes.Timings;
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
+    private readonly StartedCopies _started = new();
     private bool _spaceIsScarce;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
@@ -44,6 +46,7 @@ internal sealed class SliceFetchScheduler(
         _spaceIsScarce = IsSpaceScarce(deficits);
         if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
             allocation?.Apply(deficits);
+        if (!_spaceIsScarce) _started.Collect(deficits);
         deficits.Sort(ReplicaDeficit.Compare);
         var steps = new List<ReplicationPlanStep>(deficits.Count);
         ReplicaDeficit? previous = null;
@@ -115,19 +118,28 @@ internal sealed class SliceFetchScheduler(
         var now = nodes.Now.MonotonicMs;
         var waits = _timings.GetAcquireDelays(deficit.Urgency);
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
-        var slot = Math.Max(0, deficit.Candidates.Rank - turns + 1);
-        var turn = slot + GetStepsToYield(deficit.Candidates, waits);
+        var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
+            : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
+        var slot = Math.Max(0, candidates.Rank - turns + 1);
+        var turn = slot + GetStepsToYield(candidates, waits);
+        var patience = deficit.Workers.GetPatience(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
-            .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now);
+            .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
+            .WithWorkers(patience > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
-        var due = seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs) + turn * waits.StepMs + deficit.JitterMs;
+        var leftUntil = seen.GetLeftToWorkersUntilMs(deficit.Urgency, waits, patience);
+        var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs)) + turn * waits.StepMs
+            + deficit.JitterMs;
+        if (now < leftUntil)
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
+                "left to the nodes that are copying this model: starts if they stop or are too slow");
         if (slot <= LastReservingSlot) _reservedInLevel += deficit.Bytes;
         if (now < confirmed)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 $"waiting {DurationFormatter.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
         if (now < due)
-            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(deficit.Candidates));
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates));
         return TakeIfAllowed(deficit, slot, key);
     }
 
@@ -153,10 +165,14 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 "free space is reserved for parts with fewer copies");
+        if (_freeBytes - _started.GetReservedBytes(deficit) < deficit.Bytes)
+            return CreateStep(
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved to finish other models");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
         _freeBytes -= deficit.Bytes;
+        _started.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
         StillWaiting.Remove(key);
         return CreateStep(ReplicationPlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));

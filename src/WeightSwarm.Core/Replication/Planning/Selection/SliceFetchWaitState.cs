@@ -37,6 +37,28 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     public int Copies { get; init; }
 
     /// <summary>
+    /// The most slices that the workers ahead were seen to have, and when they reached that number; null while this
+    /// node is not waiting for workers.
+    /// </summary>
+    public (int Slices, long AtMs)? Delivered { get; init; }
+
+    /// <summary>
+    /// Returns a copy updated with the number of slices that the workers ahead have; null if too few are working. When
+    /// they stop, the turns start again, so that the waiting nodes do not all take over at once.
+    /// </summary>
+    public SliceFetchWaitState WithWorkers(int? slices, long nowMs) =>
+        slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
+        : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
+
+    /// <summary>
+    /// Returns until when the slice is left to the workers ahead: while they gain a slice per claim lifetime, but no
+    /// longer than a claim can last. <paramref name="patience"/> multiplies both periods.
+    /// </summary>
+    public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int patience) =>
+        Delivered is not { } delivered ? long.MinValue : Math.Min(
+            delivered.AtMs + patience * waits.ClaimTtlMs, GetSinceMs(urgency) + patience * waits.MaxFetchMs);
+
+    /// <summary>
     /// Returns a copy updated with the model slice's urgency and this node's place in the queue, keeping the time that
     /// urgency was first seen. <paramref name="copies"/> counts stored and incoming replicas if space is scarce;
     /// otherwise it is 0.

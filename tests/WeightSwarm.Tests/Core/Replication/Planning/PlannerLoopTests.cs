@@ -118,7 +118,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Loop_AmpleSpace_FillsNodesEvenly()
+    public void Loop_AmpleSpace_MakesWholeCopiesWithoutWaste()
     {
         var loop = new ClosedLoop(new LoopOptions
         {
@@ -134,7 +134,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         var fill = Enumerable.Range(1, 7).Select(loop.CountHeldBy).ToList();
         var byNode = string.Join(' ', fill);
         output.WriteLine($"{loop.ClaimsMade} claims, {loop.Cancelled} cancelled; slices by node: {byNode}");
-        // 400 slices over seven nodes are 57 each, in groups of eight.
-        Assert.All(fill, slices => Assert.InRange(slices, 57 - 24, 57 + 24));
+        Assert.Equal([0, 0, 0, 0, 0, 200, 200], fill.Order());
+        Assert.Equal(400, loop.ClaimsMade);
     }
 }

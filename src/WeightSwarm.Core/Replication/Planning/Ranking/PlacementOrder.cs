@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Ranking;
+
+/// <summary>
+/// The order in which nodes take the slices of one model. A model is lost with any one of its slices, so the order puts
+/// each copy on as few nodes as possible. Nodes are sorted by tier, then by the number of slices that they hold, then
+/// by rendezvous score. Valid for one planner pass.
+/// </summary>
+internal sealed class PlacementOrder
+{
+    private const int TierShift = 61, SlicesShift = 48, MaxSlices = (1 << (TierShift - SlicesShift)) - 1;
+
+    private readonly PlannerNodeTable _nodes;
+    private readonly long _modelBytes;
+
+    private enum Tier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
+
+    public PlacementOrder(PlannerNodeTable nodes, Entry model)
+    {
+        _nodes = nodes;
+        _modelBytes = ModelShare.GetBytes(model, Enumerable.Range(0, model.Slices));
+        Digest = ComputeDigest(nodes.View.EpochSalt, model);
+        Shares = nodes.View.Find(model.ModelId) is { } seen ? ModelShare.Collect(nodes, seen) : [];
+    }
+
+    /// <summary>The digest from which every node's score for the model is computed.</summary>
+    public ulong Digest { get; }
+
+    /// <summary>The nodes that hold or claim some of the model, by node index.</summary>
+    public SortedList<int, ModelShare> Shares { get; }
+
+    /// <summary>
+    /// Returns the digest of a model's order. It is that of the first group of slices, so daemons that place each group
+    /// separately agree on the scores for a model with only one group.
+    /// </summary>
+    public static ulong ComputeDigest(Hash256 salt, Entry model) =>
+        RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
+
+    /// <summary>Whether a sort key is that of a node that is fetching the model or has room for all of it.</summary>
+    public static bool IsFitting(ulong key) => (Tier)(key >> TierShift) <= Tier.FitsWhole;
+
+    /// <summary>Whether a node has recently made progress on the model.</summary>
+    public bool IsWorking(int node) =>
+        Shares.TryGetValue(node, out var share) && share.IdleMs <= _nodes.Timings.U2.ClaimTtlMs;
+
+    /// <summary>Returns the sort key of a node in the table; lower is better.</summary>
+    public ulong GetKey(int node)
+    {
+        var score = RendezvousHashing.ComputeScore(Digest, _nodes.Digests[node], _nodes.Weights[node]);
+        var freeBytes = _nodes.FreeBytes[node];
+        if (!Shares.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
+        var tier = IsWorking(node) ? Tier.Working : freeBytes >= _modelBytes - share.Bytes ? Tier.CanFinish
+            : Tier.HoldsSome;
+        if (tier != Tier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);
+        // A score has 63 bits at most.
+        return (ulong)tier << TierShift | (ulong)(MaxSlices - Math.Min(MaxSlices, share.Slices)) << SlicesShift
+            | score >> (63 - SlicesShift);
+    }
+
+    /// <summary>Returns the sort key of a node that has none of the model, given its score and free bytes.</summary>
+    public ulong GetNewcomerKey(ulong score, long freeBytes) =>
+        (ulong)(freeBytes >= _modelBytes ? Tier.FitsWhole : Tier.Other) << TierShift | score >> (63 - TierShift);
+}

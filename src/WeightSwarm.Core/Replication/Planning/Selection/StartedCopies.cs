@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Reserves the space that this node needs to finish the models that it is working through, so that it does not start
+/// more than it can finish. A more urgent repair may use that space, and so may any last replica. Valid for one pass.
+/// </summary>
+internal sealed class StartedCopies
+{
+    // The bytes that this node could still take of each model that it has not started, by urgency.
+    private readonly SortedDictionary<Hash256, long[]> _unstarted = [];
+    private readonly long[] _reserved = new long[(int)RepairUrgency.None];
+
+    /// <summary>The bytes reserved for all started models.</summary>
+    public long ReservedBytes => _reserved.Sum();
+
+    /// <summary>Records the deficits of a pass. Without this call, nothing is reserved.</summary>
+    public void Collect(List<ReplicaDeficit> deficits)
+    {
+        foreach (var deficit in deficits.Where(IsOpen))
+        {
+            var bytes = _reserved;
+            if (!deficit.IsStarted && !_unstarted.TryGetValue(deficit.Model.ModelId, out bytes))
+                _unstarted[deficit.Model.ModelId] = bytes = new long[_reserved.Length];
+            bytes[(int)deficit.Urgency] += deficit.Bytes;
+        }
+    }
+
+    /// <summary>Returns the bytes that may not be used for a slice, because other models need them.</summary>
+    public long GetReservedBytes(ReplicaDeficit deficit)
+    {
+        if (deficit.Urgency == RepairUrgency.U0 || !_unstarted.ContainsKey(deficit.Model.ModelId)) return 0;
+        long bytes = 0;
+        for (var urgency = 0; urgency <= (int)deficit.Urgency; urgency++) bytes += _reserved[urgency];
+        return bytes;
+    }
+
+    /// <summary>Returns false if the reservations leave too little for all that a slice's model is missing.</summary>
+    public bool CanFinish(ReplicaDeficit deficit, long freeBytes) => GetReservedBytes(deficit) is var reserved
+        && (reserved == 0 || freeBytes - reserved >= _unstarted[deficit.Model.ModelId].Sum());
+
+    /// <summary>Records that a slice is being fetched, which starts its model.</summary>
+    public void OnTaken(ReplicaDeficit deficit)
+    {
+        if (_unstarted.Remove(deficit.Model.ModelId, out var bytes))
+            for (var urgency = 0; urgency < bytes.Length; urgency++) _reserved[urgency] += bytes[urgency];
+        ref var reserved = ref _reserved[(int)deficit.Urgency];
+        if (IsOpen(deficit)) reserved = Math.Max(0, reserved - deficit.Bytes);
+    }
+
+    private static bool IsOpen(ReplicaDeficit deficit) =>
+        deficit.Obstacle is null && deficit.Workers.GetPatience(deficit.Tally) == 0;
+}
