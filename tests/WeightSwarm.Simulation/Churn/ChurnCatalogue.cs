@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.Churn;
 
@@ -10,26 +11,33 @@ internal sealed class ChurnCatalogue
 {
     public static Hash256 Salt { get; } = Hash256.Compute("weightswarm epoch 0"u8);
 
+    // Sizes in slices, and how many of a hundred models have each.
+    private static readonly (int Slices, int Percent)[] _mix =
+        [(4, 40), (16, 30), (64, 18), (140, 8), (400, 3), (700, 1)];
+
     private readonly ulong[] _digests;
-    private readonly SortedDictionary<Hash256, int> _numbers = [];
+    private readonly Dictionary<Hash256, ChurnModel> _byId;
 
     public ChurnCatalogue(ChurnSettings setting)
     {
-        SlicesPerModel = setting.SlicesPerModel;
-        var models = (setting.Slices + SlicesPerModel - 1) / SlicesPerModel;
-        Entries = [.. Enumerable.Range(0, models).Select(m => CreateEntry(m, SlicesPerModel))];
-        for (var model = 0; model < models; model++) _numbers[Entries[model].ModelId] = model;
-        _digests = [.. Enumerable.Range(0, setting.Slices).Select(s =>
-            RendezvousHashing.ComputeOrderDigest(
-                Salt, RendezvousHashing.GetGroupKey(GetEntry(s), s % SlicesPerModel)))];
+        var sizes = _mix.SelectMany(size => Enumerable.Repeat(size.Slices, size.Percent)).ToList();
+        List<ChurnModel> models = [];
+        for (var first = 0; first < setting.Slices; first += models[^1].Slices)
+        {
+            // 37 is coprime with 100, so every hundred models have the exact mix, in a scrambled order.
+            var slices = setting.IsMixed ? sizes[models.Count * 37 % 100] : setting.SlicesPerModel;
+            models.Add(new ChurnModel(
+                models.Count, CreateEntry(models.Count, Math.Min(slices, setting.Slices - first)), first));
+        }
+        Models = [.. models];
+        _byId = models.ToDictionary(model => model.Entry.ModelId);
+        _digests = [.. models.SelectMany(model => Enumerable.Range(0, model.Slices).Select(slice =>
+            RendezvousHashing.ComputeOrderDigest(Salt, RendezvousHashing.GetGroupKey(model.Entry, slice))))];
     }
 
-    public int SlicesPerModel { get; }
-    public Entry[] Entries { get; }
+    public ChurnModel[] Models { get; }
 
-    public Entry GetEntry(int slice) => Entries[slice / SlicesPerModel];
-
-    public int GetModelNumber(Hash256 model) => _numbers[model];
+    public ChurnModel GetModel(Hash256 model) => _byId[model];
 
     public ulong GetOrderDigest(int slice) => _digests[slice];
 
@@ -63,7 +71,34 @@ internal sealed class ChurnCatalogue
 /// </summary>
 internal static class ChurnPlacement
 {
-    public static void Fill(ChurnWorld world)
+    /// <summary>Gives each copy to the next node in a model's order, those with room for all of it first.</summary>
+    public static void FillByModel(ChurnWorld world)
+    {
+        foreach (var model in world.Catalogue.Models)
+        {
+            var digest = PlacementOrder.ComputeDigest(ChurnCatalogue.Salt, model.Entry);
+            var moment = new SplitMix64(digest);
+            var order = world.Nodes.Where(node => IsOnline(node, moment))
+                .OrderBy(node => node.PublishedFreeBytes < model.Entry.Bytes).ThenBy(node => GetScore(node, digest));
+            var (placed, wanted) = (0, model.Slices * world.Setting.Policy.Copies);
+            foreach (var node in order)
+                for (var end = Math.Min(wanted, placed + model.Slices);
+                    placed < end && node.FreeBytes >= ChurnSettings.SliceBytes; placed++)
+                {
+                    node.FreeBytes -= ChurnSettings.SliceBytes;
+                    world.AddCopy(node, model.FirstSlice + placed % model.Slices);
+                }
+        }
+    }
+
+    private static bool IsOnline(ChurnNode node, SplitMix64 moment) =>
+        moment.NextBelow(100) < (node.Uptime.IsAlwaysOn ? 98 : 48);
+
+    private static ulong GetScore(ChurnNode node, ulong digest) =>
+        RendezvousHashing.ComputeScore(digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes));
+
+    /// <summary>Gives each group of slices to the first nodes in its own order.</summary>
+    public static void FillByGroup(ChurnWorld world)
     {
         var first = new TopCandidates(world.Setting.Policy.Copies);
         for (var slice = 0; slice < world.Slices.Length; slice++)
@@ -73,12 +108,8 @@ internal static class ChurnPlacement
             var moment = new SplitMix64(digest);
             first.Clear();
             foreach (var node in world.Nodes)
-                if (moment.NextBelow(100) < (node.Uptime.IsAlwaysOn ? 98 : 48)
-                    && node.FreeBytes >= ChurnSettings.SliceBytes)
-                    first.Add(
-                        RendezvousHashing.ComputeScore(
-                            digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes)),
-                        node.Number);
+                if (IsOnline(node, moment) && node.FreeBytes >= ChurnSettings.SliceBytes)
+                    first.Add(GetScore(node, digest), node.Number);
             foreach (var number in first.Nodes)
             {
                 world.Nodes[number].FreeBytes -= ChurnSettings.SliceBytes;

@@ -11,6 +11,13 @@ internal sealed class ChurnFigures
     public long Lost { get; set; }
     /// <summary>Lost slices whose holders all failed at the same moment.</summary>
     public long LostSimultaneously { get; set; }
+    /// <summary>Models that have lost at least one slice.</summary>
+    public long ModelsLost { get; set; }
+    public long ModelsLostSimultaneously { get; set; }
+    /// <summary>Slices fetched to make a copy whole, not to repair it.</summary>
+    public long Consolidated { get; set; }
+    /// <summary>For each repaired model, its size and the time for which it was below its target.</summary>
+    public List<(int Slices, long Ms)> ModelRepairs { get; } = [];
     public long DestroyedBytes { get; set; }
     public long RepairedBytes { get; set; }
     public long WastedBytes { get; set; }

@@ -88,8 +88,11 @@ internal sealed class Transfer
 }
 
 /// <summary>A slice's replicas, both as the nodes count them and as they really exist.</summary>
-internal sealed class ChurnSlice
+internal sealed class ChurnSlice(ChurnModel model)
 {
+    public ChurnModel Model => model;
+    /// <summary>The slice's deficit under <see cref="GroupPolicy"/>, or null.</summary>
+    public OpenDeficit? Open { get; set; }
     /// <summary>Nodes with an unexpired holding.</summary>
     public List<int> Holders { get; } = [];
     public List<Transfer> Claims { get; } = [];

@@ -14,6 +14,14 @@ internal abstract class ChurnPolicy(ChurnWorld world)
     /// <summary>Returns how long an offline node's replicas still count.</summary>
     public virtual long GetGraceMs(ChurnNode node) => World.Timings.GraceMs;
 
+    /// <summary>Places the initial replicas.</summary>
+    public virtual void Fill() => ChurnPlacement.FillByGroup(World);
+
+    /// <summary>Called once a day.</summary>
+    public virtual void OnDay()
+    {
+    }
+
     /// <summary>Called when a slice's replica count may have changed.</summary>
     public abstract void OnSliceChanged(int slice);
 

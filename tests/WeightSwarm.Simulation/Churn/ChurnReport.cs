@@ -23,8 +23,12 @@ internal static class ChurnReport
         var (peak, median) = f.GetFetchesPerDay();
         var end = ComputeFill(world);
         var sliceMs = (Int128)world.Setting.Slices * world.NowMs;
-        return new SortedDictionary<string, long>(StringComparer.Ordinal)
+        var figures = new SortedDictionary<string, long>(StringComparer.Ordinal)
         {
+            ["models"] = world.Catalogue.Models.Length,
+            ["models lost"] = f.ModelsLost,
+            ["models lost at one blow"] = f.ModelsLostSimultaneously,
+            ["copies made to consolidate"] = f.Consolidated,
             ["slices lost"] = f.Lost,
             ["slices lost at one blow"] = f.LostSimultaneously,
             ["copies destroyed"] = f.DestroyedBytes / ChurnSettings.SliceBytes,
@@ -59,7 +63,18 @@ internal static class ChurnReport
             ["slice-hours with one copy left"] = f.ReplicaDurations.GetHours(1),
             ["events"] = world.Events,
         };
+        foreach (var (name, mean) in world.Survey.GetMeans()) figures[name] = mean;
+        foreach (var percent in (ReadOnlySpan<int>)[50, 99])
+        {
+            figures[$"repair of all, p{percent} min"] = GetRepairMinutes(f.ModelRepairs, percent);
+            figures[$"repair of 400 GiB, p{percent} min"] =
+                GetRepairMinutes(f.ModelRepairs.Where(repair => repair.Slices == ModelSurvey.LargeSlices), percent);
+        }
+        return figures;
     }
+
+    private static long GetRepairMinutes(IEnumerable<(int Slices, long Ms)> repairs, int percent) =>
+        ChurnFigures.GetPercentile([.. repairs.Select(repair => repair.Ms / ChurnSettings.Minute)], percent);
 
     private static long IntegerSqrt(long square)
     {

@@ -13,12 +13,14 @@ internal static class ChurnRun
     public static readonly IReadOnlyList<(string Name, Func<ChurnWorld, ChurnPolicy> Make)> Policies =
     [
         ("ours", world => new DaemonPolicy(world)),
+        ("upgraded", world => new DaemonPolicy(world) { StartsScattered = true }),
+        ("groups", world => new GroupPolicy(world)),
         ("at-once", world => new EagerPolicy(world)),
         ("by-free-space", world => new FreeSpacePolicy(world)),
     ];
 
     /// <summary>
-    /// Returns 1 if the daemon's policy lost a slice other than by simultaneous failure of all its holders, 2 for
+    /// Returns 1 if the daemon's policy lost a model other than by simultaneous failure of its holders, 2 for
     /// invalid arguments, and otherwise 0.
     /// </summary>
     public static int Run(string[] args, TextWriter output, TextWriter errors)
@@ -29,7 +31,7 @@ internal static class ChurnRun
             return 2;
         }
         var runs = EnumerateSeeds(options).SelectMany(seed => Policies
-            .Where(p => options.Policy == "all" || options.Policy == p.Name)
+            .Where(p => options.Policy == "all" || options.Policy.Split(',').Contains(p.Name))
             .Select(policy => (Seed: seed, Policy: policy)));
         var results = runs.AsParallel().AsOrdered().WithMergeOptions(ParallelMergeOptions.NotBuffered)
             .WithDegreeOfParallelism(options.Jobs)
@@ -63,8 +65,8 @@ internal static class ChurnRun
         var initial = ChurnReport.ComputeFill(world);
         world.Run();
         var figures = ChurnReport.Build(world, initial);
-        var lost = world.Figures.Lost - world.Figures.LostSimultaneously;
-        var failure = policy == "ours" && lost > 0 ? $"{lost} slices lost" : null;
+        var lost = world.Figures.ModelsLost - world.Figures.ModelsLostSimultaneously;
+        var failure = policy == "ours" && lost > 0 ? $"{lost} models lost" : null;
         return new RunResult(
             $"churn {setting.Scenario.ToString().ToLowerInvariant()} {policy}", seed, setting.Nodes, failure,
             new string('0', 64), world.NowMs, watch.ElapsedMilliseconds,
@@ -78,7 +80,7 @@ internal sealed record ChurnOptions(
 {
     public static ChurnOptions? Parse(string[] args)
     {
-        var options = new ChurnOptions(1, 1, new ChurnSettings(), "all", 1, null);
+        var options = new ChurnOptions(1, 1, ChurnSettings.Mixed, "all", 1, null);
         for (var i = 0; i + 1 < args.Length; i += 2)
             if (options.With(args[i], args[i + 1]) is { } next) options = next;
             else return null;
@@ -96,8 +98,10 @@ internal sealed record ChurnOptions(
         "--days" => ParseNumber(value, 1, 36_500) is { } d ? this with { Setting = Setting with { Days = d } } : null,
         "--setting" => ChurnSettings.ParseScenario(value) is { } story
             ? this with { Setting = Setting with { Scenario = story } } : null,
-        "--policy" => value == "all" || ChurnRun.Policies.Any(p => p.Name == value)
+        "--policy" => value == "all" || value.Split(',').All(one => ChurnRun.Policies.Any(p => p.Name == one))
             ? this with { Policy = value } : null,
+        "--sizes" => value is "mixed" or "equal" ? this with { Setting = Setting with { IsMixed = value == "mixed" } }
+            : null,
         "--jobs" => ParseNumber(value, 1, 64) is { } jobs ? this with { Jobs = jobs } : null,
         "--json" => value.Length > 0 ? this with { JsonFile = value } : null,
         _ => null,

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Churn;
 
@@ -25,7 +26,11 @@ internal sealed record ChurnSettings
     public int Nodes { get; init; } = 2_000;
     public int Slices { get; init; } = 20_000;
     public int Days { get; init; } = 365;
-    /// <summary>Slices per model. Eight consecutive slices are placed together.</summary>
+    /// <summary>
+    /// Whether models have 4 to 700 slices, and donations are log-normal with a median of 500 GiB. If not, they have
+    /// <see cref="SlicesPerModel"/> and <see cref="DonatedBytes"/>.
+    /// </summary>
+    public bool IsMixed { get; init; }
     public int SlicesPerModel { get; init; } = 20;
     public Policy Policy { get; init; } = new(5, Timings.Real, FailureDomainRule.Node, SliceBytes);
     /// <summary>Donation of every node; the same for all, so that their weights are equal.</summary>
@@ -47,6 +52,18 @@ internal sealed record ChurnSettings
 
     /// <summary>Percentage of nodes that the incident hits at <see cref="IncidentMs"/>.</summary>
     public int HitPercent => Scenario switch { ChurnScenario.Outage => 40, ChurnScenario.Lose30 => 30, _ => 0 };
+
+    /// <summary>Three years of 300 nodes with mixed models and donations, about 60 % full.</summary>
+    public static ChurnSettings Mixed { get; } = new() { IsMixed = true, Nodes = 300, Slices = 36_000, Days = 1_095 };
+
+    /// <summary>Draws a node's donation in bytes; at most 20,008 GiB if mixed.</summary>
+    public long DrawDonatedBytes(SplitMix64 random)
+    {
+        if (!IsMixed) return DonatedBytes;
+        // The sum of twelve uniform numbers is close to normal, with a variance of one.
+        var normal = Enumerable.Range(0, 12).Sum(_ => random.NextBelow(1_000_000)) / 1e6 - 6;
+        return (Math.Min(20_000, (long)(500 * Math.Exp(1.2 * normal))) + 8) << 30;
+    }
 
     public static ChurnScenario? ParseScenario(string name) =>
         Enum.TryParse<ChurnScenario>(name, ignoreCase: true, out var scenario) && !char.IsDigit(name[0])

@@ -12,7 +12,7 @@ namespace WeightSwarm.Simulation.Churn;
 /// of their absence, and their records expire with their lease. Transfers are limited by the source's uplink.
 /// </summary>
 /// <remarks>
-/// Event-driven: a node that comes or goes touches only its own slices, so a year of 2,000 nodes takes about a minute.
+/// Event-driven: a node that comes or goes touches only its own slices.
 /// </remarks>
 internal sealed class ChurnWorld
 {
@@ -25,13 +25,13 @@ internal sealed class ChurnWorld
     public ChurnWorld(ChurnSettings setting, ulong seed, Func<ChurnWorld, ChurnPolicy> policy)
     {
         (Setting, _seed, Random) = (setting, seed, new SplitMix64(SplitMix64.Mix(seed)));
-        Slices = [.. Enumerable.Range(0, setting.Slices).Select(_ => new ChurnSlice())];
-        Catalogue = new ChurnCatalogue(setting);
+        (Catalogue, Survey) = (new ChurnCatalogue(setting), new ModelSurvey(seed));
+        Slices = [.. Catalogue.Models.SelectMany(model => model.SliceNumbers.Select(_ => new ChurnSlice(model)))];
         Breaker = new OutageCircuitBreaker(Timings);
         (_correlatedFailures, Transfers) = (new CorrelatedFailureTracker(this), new ChurnTransfers(this));
         Policy = policy(this);
         for (var slot = 0; slot < setting.Nodes; slot++) Join(slot);
-        ChurnPlacement.Fill(this);
+        Policy.Fill();
         foreach (var node in Nodes) Start(node);
         _queue.Schedule(ChurnSettings.Hour, ChurnEventKind.Hour, 0);
         if (setting.HitPercent > 0) _queue.Schedule(setting.IncidentMs, ChurnEventKind.Incident, 0);
@@ -45,6 +45,7 @@ internal sealed class ChurnWorld
     public ChurnPolicy Policy { get; }
     public ChurnTransfers Transfers { get; }
     public ChurnFigures Figures { get; } = new();
+    public ModelSurvey Survey { get; }
     public OutageCircuitBreaker Breaker { get; }
     public bool IsCircuitBreakerOpen { get; private set; }
     public Timings Timings => Setting.Policy.Timings;
@@ -99,7 +100,8 @@ internal sealed class ChurnWorld
     {
         // Seeded by slot and generation, so that every policy gets the same machines.
         var seed = SplitMix64.Mix(_seed ^ SplitMix64.Mix((ulong)slot + (_nodesCreated++ << 32)));
-        var node = new ChurnNode(Nodes.Count, _seed, new UptimePattern(seed, Setting, NowMs), Setting.DonatedBytes);
+        var donatedBytes = Setting.DrawDonatedBytes(new SplitMix64(~seed));
+        var node = new ChurnNode(Nodes.Count, _seed, new UptimePattern(seed, Setting, NowMs), donatedBytes);
         Nodes.Add(node);
         return node;
     }
@@ -133,6 +135,10 @@ internal sealed class ChurnWorld
             if ((hour + number) % 24 == 0)
                 Nodes[number].ReportedFreeBytes = Nodes[number].FreeBytes;
         if (hour % 24 == 0) Figures.SampleCopies(Slices);
+        if (hour % 24 == 0) Policy.OnDay();
+        // Every 30 days in the last third of the run.
+        if (3 * NowMs > 2 * Setting.EndMs && (Setting.EndMs - NowMs) % (30 * ChurnSettings.Day) == 0)
+            Survey.Sample(this);
         if (NowMs > Setting.IncidentMs && Setting.HitPercent > 0) RecordHealing();
     }
 
@@ -148,7 +154,7 @@ internal sealed class ChurnWorld
 
     private void StartIncident()
     {
-        var before = Figures.Lost;
+        var before = (Figures.Lost, Figures.ModelsLost);
         foreach (var node in Nodes.ToList())
         {
             if (node.Dead || (int)(SplitMix64.Mix(node.Digest ^ _seed) % 100) >= Setting.HitPercent) continue;
@@ -156,7 +162,9 @@ internal sealed class ChurnWorld
             else if (node.On) SwitchOff(node);
             node.IsKeptOff = Setting.Scenario == ChurnScenario.Outage;
         }
-        if (Setting.Scenario == ChurnScenario.Lose30) Figures.LostSimultaneously = Figures.Lost - before;
+        if (Setting.Scenario == ChurnScenario.Lose30)
+            (Figures.LostSimultaneously, Figures.ModelsLostSimultaneously) =
+                (Figures.Lost - before.Lost, Figures.ModelsLost - before.ModelsLost);
         else _queue.Schedule(NowMs + 48 * ChurnSettings.Hour, ChurnEventKind.IncidentEnds, 0);
     }
 
@@ -241,6 +249,8 @@ internal sealed class ChurnWorld
             if (slice.Alive > 0 || slice.IsLost) continue;
             slice.IsLost = true;
             Figures.Lost++;
+            if (!slice.Model.IsLost) Figures.ModelsLost++;
+            slice.Model.IsLost = true;
         }
         if (node.IsForgotten) node.Held.Clear();
         if (replaced) Start(Join(node.Number % Setting.Nodes));
@@ -294,12 +304,16 @@ internal sealed class ChurnWorld
     }
 
     /// <summary>Moves one replica from one presence level to another in the slice's counts.</summary>
-    private static void ShiftCounts(ChurnSlice slice, NodeOnlineStatus from, NodeOnlineStatus to)
+    private void ShiftCounts(ChurnSlice slice, NodeOnlineStatus from, NodeOnlineStatus to)
     {
         slice.Present += GetCountDelta(from, to, NodeOnlineStatus.Present);
         slice.Online += GetCountDelta(from, to, NodeOnlineStatus.Online);
         slice.Recent += GetCountDelta(from, to, NodeOnlineStatus.Recent);
+        var wasShort = slice.Durable < Setting.Policy.Copies;
         slice.Durable += GetCountDelta(from, to, NodeOnlineStatus.Grace);
+        if (wasShort == slice.Durable < Setting.Policy.Copies) return;
+        if (slice.Model.ShortSlices == 0) slice.Model.ShortSinceMs = NowMs;
+        slice.Model.ShortSlices += wasShort ? -1 : 1;
     }
 
     private static int GetCountDelta(NodeOnlineStatus from, NodeOnlineStatus to, NodeOnlineStatus threshold) =>
@@ -334,7 +348,10 @@ internal sealed class ChurnWorld
         if (!node.IsForgotten) slice.Holders.Add(node.Number);
         if (!node.On) return;
         AdjustReachable(slice, +1);
+        var wasShort = slice.Model.ShortSlices > 0;
         ShiftCounts(slice, NodeOnlineStatus.Lost, node.ObservedPresence);
+        if (wasShort && slice.Model.ShortSlices == 0)
+            Figures.ModelRepairs.Add((slice.Model.Slices, NowMs - slice.Model.ShortSinceMs));
     }
 
     /// <summary>Removes a replica that an online node has released.</summary>

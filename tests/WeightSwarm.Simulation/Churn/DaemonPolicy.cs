@@ -1,383 +1,264 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Ranking;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>An under-replicated slice and the leading candidates to fetch it.</summary>
-internal sealed class OpenDeficit
-{
-    public required SliceReplicaTally Tally { get; set; }
-    public List<int> Order { get; } = [];
-    /// <summary>Number of those candidates that may open a claim.</summary>
-    public int AbleCount { get; set; }
-    /// <summary>When each candidate first saw the deficit.</summary>
-    public Dictionary<int, SliceFetchWaitState> Memory { get; } = [];
-    /// <summary>How far the rendezvous order has been scanned for candidates.</summary>
-    public int Scanned { get; set; }
-    /// <summary>Since when the slice has had this urgency and a source; null while it has no source.</summary>
-    public long? SinceMs { get; set; }
-    /// <summary>Since when the slice has been an unclaimed last replica with a source.</summary>
-    public long? UnclaimedSinceMs { get; set; }
-}
-
 /// <summary>
-/// The daemon's policy, built from Core's rules: <see cref="ReplicaNeedRule"/> for need and urgency,
-/// <see cref="RendezvousHashing"/> for ranking, <see cref="SliceFetchScheduler"/> and
-/// <see cref="FetchAnnouncementBudget"/> for who fetches when, and <see cref="ReplicaDeletionProcedure"/> for releases.
-/// Each node runs its own planner pass once a minute.
+/// The daemon's policy: every node runs Core's <see cref="ReplicationPlanner"/>, and trims as
+/// <see cref="DaemonReleases"/> decides. This class only chooses which passes are worth computing. A node plans for the
+/// models whose <see cref="PlacementOrder"/> it is near the front of, when its plan or their deficits call for it.
 /// </summary>
-internal sealed class DaemonPolicy : ChurnPolicy
+internal sealed class DaemonPolicy : RepairPolicy
 {
-    /// <summary>Maximum number of candidates per deficit. Lower-ranked nodes would wait more than an hour.</summary>
-    private const int MaxCandidates = 64;
+    /// <summary>Maximum number of nodes that plan for a model. Later ones would wait more than an hour.</summary>
+    private const int MaxFront = 64;
 
-    /// <summary>Number of able candidates to keep beyond the number of replicas needed.</summary>
-    private const int SpareCandidates = 4;
+    /// <summary>Number of idle nodes that plan for a model, beyond the number of replicas needed.</summary>
+    private const int SpareCandidates = 2;
 
-    private readonly SortedDictionary<int, OpenDeficit> _open = [];
-    private readonly RendezvousOrderCache _orders;
+    private readonly ChurnViews _views;
     private readonly DaemonReleases _releases;
-    private readonly LocalPlannerInput _situation = new()
-    {
-        FreeBytes = 0,
-        DonatedBytes = 0,
-        Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-        Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-    };
+    private readonly SliceState[] _slices;
+    private readonly ModelState[] _models;
+    private readonly List<NodeState> _nodes = [];
+    private readonly Dictionary<NodeId, ChurnNode> _byId = [];
 
-    public DaemonPolicy(ChurnWorld world) : base(world) =>
-        (_releases, _orders) = (new DaemonReleases(world), new RendezvousOrderCache(world));
+    private record struct SliceState(int Need, RepairUrgency Urgency, long SinceMs, long? UnclaimedSinceMs);
+
+    private sealed class ModelState
+    {
+        /// <summary>Number of slices that need a replica and have a source.</summary>
+        public int Deficits { get; set; }
+        public bool HasWorsened { get; set; }
+        public long NextReviewMs { get; set; } = long.MaxValue;
+        public List<int> Front { get; set; } = [];
+    }
+
+    private sealed class NodeState
+    {
+        public ReplicationPlanner Planner { get; set; } = new();
+        /// <summary>The models that it is near the front for.</summary>
+        public SortedSet<int> Near { get; } = [];
+        /// <summary>The models of which it may hold only a part.</summary>
+        public SortedSet<int> Partial { get; } = [];
+        /// <summary>Number of its fetches after its last pass.</summary>
+        public int Batch { get; set; }
+    }
+
+    public DaemonPolicy(ChurnWorld world) : base(world)
+    {
+        _views = new ChurnViews(world);
+        _releases = new DaemonReleases(world, _views);
+        _slices = new SliceState[world.Slices.Length];
+        _models = [.. world.Catalogue.Models.Select(_ => new ModelState())];
+    }
 
     public override string Name => "ours";
 
-    /// <summary>The open deficits, by slice.</summary>
-    public IReadOnlyDictionary<int, OpenDeficit> Open => _open;
+    /// <summary>Whether the replicas start out placed in groups, as older daemons leave them.</summary>
+    public bool StartsScattered { get; init; }
 
-    /// <summary>Tallies a slice as Core does, optionally ignoring one node's claim.</summary>
-    public SliceReplicaTally GetTally(int number, int without = -1)
+    public override void Fill()
+    {
+        if (StartsScattered) base.Fill();
+        else ChurnPlacement.FillByModel(World);
+        foreach (var node in World.Nodes)
+            GetState(node).Partial.UnionWith(node.Held.Select(slice => World.Slices[slice].Model.Number));
+    }
+
+    public override void OnSliceChanged(int number)
     {
         var slice = World.Slices[number];
-        var copies = new ReplicaCounts(
-            Target, slice.Durable, slice.Recent, slice.Online, 0, slice.Durable, slice.Recent)
-        {
-            Correlated = slice.InCorrelatedFailure,
-        };
-        var timeout = GetClaimTimeoutMs(number);
-        var claims = 0;
-        foreach (var claim in slice.Claims)
-            if (claim.Fetcher != without && IsValid(claim, timeout))
-                claims++;
-        var claimed = copies with { Claims = claims };
-        var (need, before) = (ReplicaNeedRule.ComputeNeed(claimed), ReplicaNeedRule.ComputeNeed(copies));
-        return new SliceReplicaTally(
-            claimed, need, before, ReplicaNeedRule.GetUrgency(claimed, need, slice.Durable),
-            ReplicaNeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
-    }
-
-    private long GetClaimTimeoutMs(int number)
-    {
-        var slice = World.Slices[number];
-        return World.Timings.GetAcquireDelays(
-            ReplicaNeedRule.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
-            .ClaimTtlMs;
-    }
-
-    /// <summary>A claim makes progress as long as bytes flow, however slowly.</summary>
-    private bool IsValid(Transfer claim, long timeoutMs) => World.Nodes[claim.Fetcher].IsPresent &&
-        (claim.Source >= 0 || World.NowMs - claim.ProgressAtMs <= timeoutMs);
-
-    public override void OnSliceChanged(int slice)
-    {
-        _releases.OnSliceChanged(slice);
-        var tally = GetTally(slice);
-        var known = _open.GetValueOrDefault(slice);
-        if (tally.Need == 0 || World.Slices[slice].IsLost)
-        {
-            if (known is not null) Close(slice, known);
+        _views.OnSliceChanged(number, slice);
+        _releases.OnSliceChanged(number);
+        ref var state = ref _slices[number];
+        // Most changes are a holder's nightly absence.
+        if (state.Need == 0 && slice.Durable >= Target && slice.Recent - slice.InCorrelatedFailure > Target / 2 + 1)
             return;
-        }
-        var isNew = known is null;
-        known ??= _open[slice] = new OpenDeficit { Tally = tally };
-        UpdateUnclaimedSince(known, tally);
-        if (!isNew && IsSame(known.Tally, tally))
-        {
-            known.Tally = tally;
-            return;
-        }
-        UpdateTally(known, tally);
-        Rank(slice, known);
+        var tally = GetTally(number);
+        var need = tally.Sources == 0 || slice.IsLost ? 0 : tally.Need;
+        var model = _models[slice.Model.Number];
+        model.Deficits += Math.Sign(need) - Math.Sign(state.Need);
+        var isNew = need > 0 && (state.Need == 0 || tally.Urgency != state.Urgency);
+        var isUnclaimed = need > 0 && tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 };
+        model.HasWorsened |= isNew || need > state.Need;
+        if (model.HasWorsened || model.Deficits == 0 && state.Need > 0) ReviewAt(slice.Model.Number, World.NowMs);
+        state = new SliceState(need, tally.Urgency, isNew ? World.NowMs : state.SinceMs,
+            isUnclaimed ? state.UnclaimedSinceMs ?? World.NowMs : null);
     }
-
-    private void UpdateUnclaimedSince(OpenDeficit deficit, SliceReplicaTally tally)
-    {
-        var waits = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0, Sources: > 0 };
-        deficit.UnclaimedSinceMs = waits ? deficit.UnclaimedSinceMs ?? World.NowMs : null;
-    }
-
-    private static bool IsSame(SliceReplicaTally a, SliceReplicaTally b) =>
-        (a.Need, a.Urgency, a.Sources > 0) == (b.Need, b.Urgency, b.Sources > 0);
-
-    private void UpdateTally(OpenDeficit deficit, SliceReplicaTally tally)
-    {
-        var urgencyChanged = deficit.SinceMs is null || tally.Urgency != deficit.Tally.Urgency;
-        deficit.SinceMs = tally.Sources == 0 ? null : urgencyChanged ? World.NowMs : deficit.SinceMs;
-        deficit.Tally = tally;
-    }
-
-    private void Close(int slice, OpenDeficit deficit)
-    {
-        ClearCandidates(slice, deficit);
-        _open.Remove(slice);
-    }
-
-    private void ClearCandidates(int slice, OpenDeficit deficit)
-    {
-        foreach (var node in deficit.Order) World.Nodes[node].NearDeficits.Remove(slice);
-        deficit.Order.Clear();
-        deficit.AbleCount = 0;
-    }
-
-    /// <summary>Rebuilds a deficit's candidate list. Each candidate evaluates it in its next pass.</summary>
-    private void Rank(int number, OpenDeficit deficit)
-    {
-        ClearCandidates(number, deficit);
-        deficit.Scanned = 0;
-        Extend(number, deficit);
-    }
-
-    /// <summary>Adds candidates in rendezvous order until enough of them may open a claim.</summary>
-    private void Extend(int number, OpenDeficit deficit)
-    {
-        if (deficit.AbleCount >= deficit.Tally.Need + SpareCandidates || deficit.Order.Count >= MaxCandidates) return;
-        var order = _orders.GetOrder(number);
-        while (deficit.AbleCount < deficit.Tally.Need + SpareCandidates && deficit.Scanned < order.Length &&
-            deficit.Order.Count < MaxCandidates)
-        {
-            var node = World.Nodes[order[deficit.Scanned++]];
-            if (!IsEligible(node, number) || !node.NearDeficits.TryAdd(number, World.NowMs)) continue;
-            deficit.Order.Add(node.Number);
-            if (!MayClaim(node, deficit)) continue;
-            deficit.AbleCount++;
-            if (deficit.Tally.Urgency == RepairUrgency.U0) WakeAt(node, GetEarliestPassMs(node));
-            else Wake(node, World.NowMs);
-        }
-    }
-
-    private static bool MayClaim(ChurnNode node, OpenDeficit deficit) =>
-        !(deficit.Tally.Urgency == RepairUrgency.U0 ? node.IsFull : node.IsBusy);
-
-    /// <summary>Updates whether a node may open another claim, and tops up the candidates of its deficits.</summary>
-    private void UpdateBusy(ChurnNode node)
-    {
-        var (busy, full) = (IsAtClaimLimit(node, RepairUrgency.U2), IsAtClaimLimit(node, RepairUrgency.U0));
-        if ((busy, full) == (node.IsBusy, node.IsFull)) return;
-        var before = node.NearDeficits.Keys.Select(slice => (Slice: slice, May: MayClaim(node, _open[slice]))).ToList();
-        (node.IsBusy, node.IsFull) = (busy, full);
-        foreach (var (slice, may) in before)
-        {
-            if (MayClaim(node, _open[slice]) == may) continue;
-            _open[slice].AbleCount += may ? -1 : 1;
-            Extend(slice, _open[slice]);
-        }
-    }
-
-    private bool IsAtClaimLimit(ChurnNode node, RepairUrgency urgency) =>
-        node.Fetching.Count > 0 && !CreateBudget(node).TryOpen(ChurnSettings.SliceBytes, urgency);
-
-    public bool IsEligible(ChurnNode node, int number) =>
-        node.IsPresent && node.PublishedFreeBytes >= ChurnSettings.SliceBytes &&
-        !World.Slices[number].Holders.Contains(node.Number) &&
-        !World.Slices[number].Claims.Exists(c => c.Fetcher == node.Number);
 
     public override void OnNodeOnline(ChurnNode node, bool isNew)
     {
-        UpdateBusy(node);
-        foreach (var (slice, deficit) in _open.ToList())
-            if (deficit.Order.Count == 0 || GetScore(node, slice) < GetScore(World.Nodes[deficit.Order[^1]], slice))
-                Rank(slice, deficit);
+        var state = GetState(node);
+        state.Planner = new ReplicationPlanner();
+        if (state.Near.Count + state.Partial.Count > 0) Wake(node, World.NowMs + World.Timings.StartupQuietMs);
     }
 
-    public override void OnNodeOffline(ChurnNode node)
-    {
-        foreach (var slice in node.NearDeficits.Keys.Order().ToList()) Rank(slice, _open[slice]);
-    }
-
-    private ulong GetScore(ChurnNode node, int slice) => RendezvousHashing.ComputeScore(
-        World.Catalogue.GetOrderDigest(slice), node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes));
-
-    public override bool IsStillWanted(Transfer transfer)
-    {
-        if (transfer.Percent >= 90) return true;
-        var tally = GetTally(transfer.Slice, transfer.Fetcher);
-        var better = World.Slices[transfer.Slice].Claims.Count(c => c.Fetcher != transfer.Fetcher &&
-            World.Nodes[c.Fetcher].IsPresent && c.Score < transfer.Score);
-        return better < tally.NeedBeforeClaims;
-    }
+    public override void OnNodeOffline(ChurnNode node) => ReviewModelsOf(node);
 
     public override void OnFetchEnded(Transfer transfer)
     {
-        UpdateBusy(World.Nodes[transfer.Fetcher]);
-        Wake(World.Nodes[transfer.Fetcher], World.NowMs);
+        var node = World.Nodes[transfer.Fetcher];
+        var state = GetState(node);
+        if (transfer.Percent >= 100) _views.OnFulfilled(transfer);
+        if (transfer is { Percent: >= 100, Urgency: RepairUrgency.U3 }) World.Figures.Consolidated++;
+        state.Partial.Add(World.Slices[transfer.Slice].Model.Number);
+        if (node.Fetching.Count <= state.Batch / 2) Wake(node, World.NowMs);
     }
+
+    // Failure domains are not simulated, so only a fetch that completes a copy has the lowest urgency.
+    public override bool IsStillWanted(Transfer transfer) =>
+        transfer.Urgency == RepairUrgency.U3 || base.IsStillWanted(transfer);
 
     public override void OnCircuitBreakerChanged()
     {
-        foreach (var node in World.Nodes.Where(n => !n.Dead))
-        {
-            UpdateBusy(node);
-            foreach (var slice in node.NearDeficits.Keys.ToList()) node.NearDeficits[slice] = World.NowMs;
+        foreach (var node in World.Nodes.Where(node => node.On)) Wake(node, World.NowMs);
+    }
+
+    public override void OnDay()
+    {
+        _releases.OnDay();
+        // Changes to other nodes' copies may have made a partial holder a keeper.
+        foreach (var node in World.Nodes.Where(node => node.On && GetState(node).Partial.Count > 0))
             Wake(node, World.NowMs);
-        }
     }
 
     public override void OnEvent(ScheduledEvent scheduled)
     {
         if (scheduled.Kind == ChurnEventKind.Pass) RunPass(World.Nodes[scheduled.Subject]);
+        else if (scheduled.Kind == ChurnEventKind.Evaluate) Review(World.Catalogue.Models[scheduled.Subject]);
         else _releases.OnEvent(scheduled);
     }
 
-    /// <summary>Schedules a node's first regular pass at or after the given time.</summary>
-    private void Wake(ChurnNode node, long fromMs)
+    private NodeState GetState(ChurnNode node)
     {
-        if (fromMs == long.MaxValue) return;
-        var minute = World.Timings.PlanMs;
-        var pass = fromMs + ((node.PassPhaseMs - fromMs) % minute + minute) % minute;
-        if (pass <= World.NowMs) pass += minute;
-        WakeAt(node, pass);
+        while (_nodes.Count <= node.Number)
+        {
+            _byId[World.Nodes[_nodes.Count].Id] = World.Nodes[_nodes.Count];
+            _nodes.Add(new NodeState());
+        }
+        return _nodes[node.Number];
     }
 
-    /// <summary>Earliest time for an extra pass. A last replica does not wait for the regular one.</summary>
-    private long GetEarliestPassMs(ChurnNode node) =>
-        Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.U0.StepMs / 2);
-
-    /// <summary>Schedules a pass at an exact time, unless an earlier one is scheduled.</summary>
-    private void WakeAt(ChurnNode node, long pass)
+    private void ReviewModelsOf(ChurnNode node)
     {
-        if (pass >= node.NextPassMs) return;
-        node.NextPassMs = pass;
-        World.Schedule(pass, ChurnEventKind.Pass, node.Number);
+        foreach (var model in GetState(node).Near)
+        {
+            _models[model].HasWorsened = true;
+            ReviewAt(model, World.NowMs);
+        }
+    }
+
+    private void ReviewAt(int model, long ms)
+    {
+        if (ms >= _models[model].NextReviewMs) return;
+        _models[model].NextReviewMs = ms;
+        World.Schedule(ms, ChurnEventKind.Evaluate, model);
+    }
+
+    /// <summary>Updates which nodes plan for a model, and wakes those that have something new to see.</summary>
+    private void Review(ChurnModel model)
+    {
+        var state = _models[model.Number];
+        if (state.NextReviewMs != World.NowMs) return;
+        var before = state.Front;
+        (state.NextReviewMs, state.Front) = (long.MaxValue, state.Deficits == 0 ? [] : FindFront(model));
+        foreach (var node in before) _nodes[node].Near.Remove(model.Number);
+        var deficits = model.SliceNumbers.Select(slice => _slices[slice]).Where(slice => slice.Need > 0).ToList();
+        var isLastCopy = deficits.Exists(slice => slice.Urgency == RepairUrgency.U0);
+        foreach (var node in state.Front.Select(number => World.Nodes[number]))
+        {
+            GetState(node).Near.Add(model.Number);
+            if (!state.HasWorsened && before.Contains(node.Number)) continue;
+            if (isLastCopy) WakeAt(node, GetEarliestPassMs(node));
+            else Wake(node, World.NowMs);
+        }
+        state.HasWorsened = false;
+        if (state.Deficits == 0) return;
+        var isUnderWay = model.SliceNumbers.Any(slice => World.Slices[slice].Claims.Count > 0);
+        ReviewAt(model.Number, World.NowMs + (isUnderWay && deficits.TrueForAll(d => d.Urgency > RepairUrgency.U1)
+            ? 6 * ChurnSettings.Hour : 20 * ChurnSettings.Minute));
+    }
+
+    private List<int> FindFront(ChurnModel model)
+    {
+        GetState(World.Nodes[^1]);
+        var table = new PlannerNodeTable(_views.Build(default, [model]), World.Now);
+        var order = new PlacementOrder(table, model.Entry);
+        var idle = model.SliceNumbers.Max(slice => _slices[slice].Need) + SpareCandidates;
+        List<int> front = [];
+        foreach (var index in Enumerable.Range(0, table.Count)
+            .Where(index => table.FreeBytes[index] >= ChurnSettings.SliceBytes).OrderBy(order.GetKey))
+        {
+            var (node, held) = (_byId[table.Ids[index]], order.Shares.GetValueOrDefault(index).Slices);
+            if (held == model.Slices) continue;
+            front.Add(node.Number);
+            if (held == 0 && node.Fetching.Count == 0 && --idle == 0 || front.Count == MaxFront) break;
+        }
+        return front;
     }
 
     private void RunPass(ChurnNode node)
     {
         if (node.NextPassMs != World.NowMs) return;
         (node.NextPassMs, node.LastPassMs) = (long.MaxValue, World.NowMs);
-        if (!node.On || node.NearDeficits.Count == 0 || node.IsFull) return;
-        var deficits = node.NearDeficits.Where(n => n.Value <= World.NowMs && MayClaim(node, _open[n.Key]))
-            .Select(n => CreateDeficit(node, n.Key)).ToList();
-        var loop = CreateLoop(node, deficits);
-        var steps = loop.Decide(deficits);
-        Remember(node, deficits, loop);
-        for (var i = 0; i < steps.Count; i++)
+        if (!node.On) return;
+        var state = GetState(node);
+        state.Partial.RemoveWhere(number => World.Catalogue.Models[number] is var model
+            && GetHeld(_views.GetHolders(model), node).Count is var held && (held == 0 || held == model.Slices));
+        var models = state.Near.Concat(node.Fetching.Count == 0 ? state.Partial
+            : node.Fetching.Select(fetch => World.Slices[fetch.Slice].Model.Number)).Distinct().ToList();
+        if (models.Count == 0) return;
+        var view = _views.Build(node.Id, models.Select(number => World.Catalogue.Models[number]));
+        var plan = state.Planner.Plan(view, GetSituation(node, view), World.Now);
+        foreach (var step in plan.Steps.Where(step => step.Action == ReplicationPlanAction.Take)) Take(node, step);
+        state.Batch = node.Fetching.Count;
+        if (node.FreeBytes < ChurnSettings.SliceBytes && plan.Steps.Any(s => s.Action == ReplicationPlanAction.Take))
+            ReviewModelsOf(node);
+        ScheduleNextPass(node, plan);
+    }
+
+    private void ScheduleNextPass(ChurnNode node, Plan plan)
+    {
+        if (World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs)
+            Wake(node, node.OnSinceMs + World.Timings.StartupQuietMs);
+        if (plan.ConsolidationDueMs is { } dueMs) Wake(node, Math.Max(dueMs, World.NowMs));
+        foreach (var step in plan.Steps)
         {
-            var number = GetSliceNumber(deficits[i]);
-            if (steps[i].Action == ReplicationPlanAction.Take) StartFetch(node, deficits[i]);
-            else if (node.NearDeficits.ContainsKey(number))
-                node.NearDeficits[number] = GetReevaluationMs(steps[i]);
+            if (step.Action != ReplicationPlanAction.Wait) continue;
+            // A wait of exactly one pass has no due time: it ends with a fetch, the outage or a reservation.
+            if (step.DueInMs == World.Timings.PlanMs) Wake(node, World.NowMs + ChurnSettings.Hour);
+            else if (step.Urgency > RepairUrgency.U1) Wake(node, World.NowMs + step.DueInMs);
+            else WakeAt(node, World.NowMs + Math.Max(step.DueInMs, World.Timings.U0.StepMs / 2));
         }
-        if (node.NearDeficits.Count == 0 || node.IsFull) return;
-        var next = ReplicationPlanExpiry.GetNextPassMs(CreateEmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
-        if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
-        if (GetNextEvaluationMs(node) is { } evaluationMs) Wake(node, evaluationMs);
     }
 
-    private long? GetNextEvaluationMs(ChurnNode node) =>
-        node.NearDeficits.Where(n => MayClaim(node, _open[n.Key])).Select(n => (long?)n.Value).Min();
-
-    /// <summary>
-    /// Deficits held back by the circuit breaker are re-evaluated when it closes, since nothing would change before.
-    /// </summary>
-    private long GetReevaluationMs(ReplicationPlanStep step) =>
-        World.IsCircuitBreakerOpen && step.Urgency > RepairUrgency.U1 ? long.MaxValue
-        : World.NowMs + (step.Action == ReplicationPlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
-
-    private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, SliceFetchScheduler loop)
+    private void Take(ChurnNode node, ReplicationPlanStep step)
     {
-        foreach (var deficit in deficits)
-            if (loop.StillWaiting.TryGetValue((deficit.Model.ModelId, deficit.Slice), out var seen))
-                _open[GetSliceNumber(deficit)].Memory[node.Number] = seen;
-            else _open[GetSliceNumber(deficit)].Memory.Remove(node.Number);
+        var number = World.Catalogue.GetModel(step.Model).FirstSlice + step.Slice;
+        if (_slices[number].UnclaimedSinceMs is { } since) World.Figures.ClaimDelays0.Add(World.NowMs - since);
+        World.Transfers.Fetch(node, number, step.Score, step.Urgency, _slices[number].SinceMs);
     }
 
-    private void StartFetch(ChurnNode node, ReplicaDeficit deficit)
-    {
-        var slice = GetSliceNumber(deficit);
-        var since = _open[slice].SinceMs ?? World.NowMs;
-        if (_open[slice].UnclaimedSinceMs is { } unclaimed) World.Figures.ClaimDelays0.Add(World.NowMs - unclaimed);
-        World.Transfers.Fetch(node, slice, deficit.Score, deficit.Urgency, since);
-        UpdateBusy(node);
-    }
+    private static SliceSet GetHeld(ImmutableArray<ModelSlicesOnNode> holders, ChurnNode node) =>
+        holders.FirstOrDefault(holder => holder.Node == node.Id)?.Verified ?? SliceSet.Empty;
 
-    private int GetSliceNumber(ReplicaDeficit deficit) =>
-        World.Catalogue.GetModelNumber(deficit.Model.ModelId) * World.Setting.SlicesPerModel + deficit.Slice;
-
-    private ReplicaDeficit CreateDeficit(ChurnNode node, int number)
-    {
-        var deficit = _open[number];
-        var digest = World.Catalogue.GetOrderDigest(number);
-        var rank = deficit.Order.IndexOf(node.Number);
-        return new ReplicaDeficit
-        {
-            Model = World.Catalogue.GetEntry(number),
-            Slice = number % World.Setting.SlicesPerModel,
-            Tally = deficit.Tally,
-            Bytes = ChurnSettings.SliceBytes,
-            Score = GetScore(node, number),
-            Order = (GetScore(node, number), 0),
-            Candidates = new FetchCandidateRank(rank, World.Present.Count, 0),
-            JitterMs = RendezvousHashing.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
-                World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
-            Obstacle = deficit.Tally.Sources == 0 ? "no source"
-                : node.Fetching.Exists(f => f.Slice == number) ? "fetches it already" : null,
-        };
-    }
-
-    private SliceFetchScheduler CreateLoop(ChurnNode node, List<ReplicaDeficit> deficits)
-    {
-        var own = GetSituation(node);
-        var memory = new SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState>();
-        foreach (var deficit in deficits)
-            if (_open[GetSliceNumber(deficit)].Memory.TryGetValue(node.Number, out var seen))
-                memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
-        // Other nodes are never short of space here: each donates several times what it holds.
-        var nodes = new PlannerNodeTable(CreateEmptyView(node), World.Now);
-        return new SliceFetchScheduler(
-            nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
-    }
-
-    /// <summary>
-    /// Creates a view without nodes. The simulation counts replicas itself, and the rules see only deficits.
-    /// </summary>
-    private SwarmView CreateEmptyView(ChurnNode node) => new()
-    {
-        Version = 0,
-        Self = node.Id,
-        Policy = World.Setting.Policy,
-        EpochSalt = ChurnCatalogue.Salt,
-        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NetworkMemberSnapshot>.Empty,
-        Models = [],
-    };
-
-    private LocalPlannerInput GetSituation(ChurnNode node) => _situation with
+    private LocalPlannerInput GetSituation(ChurnNode node, SwarmView view) => new()
     {
         FreeBytes = node.FreeBytes,
         DonatedBytes = node.DonatedBytes,
+        Fetching = node.Fetching.GroupBy(fetch => World.Slices[fetch.Slice].Model).ToImmutableSortedDictionary(
+            fetches => fetches.Key.Entry.ModelId,
+            fetches => SliceSet.Create(fetches.Select(fetch => fetch.Slice - fetches.Key.FirstSlice))),
+        Held = view.Models.ToImmutableSortedDictionary(
+            model => model.Entry.ModelId, model => GetHeld(model.Holders, node)),
         InStartupQuiet = World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs,
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };
-
-    private FetchAnnouncementBudget CreateBudget(ChurnNode node)
-    {
-        var budget = new FetchAnnouncementBudget(World.Setting.Policy, GetSituation(node));
-        foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
-        return budget;
-    }
 }

@@ -60,7 +60,7 @@ internal static class DurabilityTrial
         var seeds = Enumerable.Range(0, (int)(lastSeed - firstSeed) + 1).Select(i => firstSeed + (ulong)i);
         var runs = seeds.AsParallel().AsOrdered().WithDegreeOfParallelism(jobs).Select(seed =>
         {
-            var world = new ChurnWorld(setting.Churn, seed, w => new DaemonPolicy(w));
+            var world = new ChurnWorld(setting.Churn, seed, w => new GroupPolicy(w));
             world.Run();
             return world.Figures;
         }).ToList();

@@ -62,24 +62,31 @@ internal sealed class SybilGroup
     /// Makes all nodes claim every under-replicated slice as soon as they see it and renew the claim every two minutes.
     /// They occasionally report a restart or, if they lie, steady progress and the pieces that they have.
     /// </summary>
-    public void Squat(bool lies = false)
+    /// <returns>An action that claims new slices at once, instead of at the next scan.</returns>
+    public Action Squat(bool lies = false)
     {
         const int perRound = 12;
         var claimed = new SortedDictionary<(Hash256, int), int>();
         var scan = 0;
         Scan();
+        return () => ClaimAll(renew: false);
 
         void Scan()
         {
             if (_gone) return;
+            ClaimAll(renew: scan % perRound == 0);
+            scan++;
+            _world.In(SquatMs, Scan);
+        }
+
+        void ClaimAll(bool renew)
+        {
             foreach (var entry in _world.Entries)
                 for (var slice = 0; slice < entry.Slices; slice++)
                     if (_world.Oracle.GetHolders(entry.ModelId, slice).Count < _world.Policy.Copies &&
-                        (claimed.TryAdd((entry.ModelId, slice), scan) || scan % perRound == 0))
+                        (claimed.TryAdd((entry.ModelId, slice), scan) || renew))
                         foreach (var node in _nodes)
                             Claim(node, entry, slice, scan / perRound - claimed[(entry.ModelId, slice)] / perRound);
-            scan++;
-            _world.In(SquatMs, Scan);
         }
 
         void Claim(SybilNode node, Entry entry, int slice, int round)

@@ -31,11 +31,12 @@ internal static class Help
             """),
         ("churn", "maintains a catalogue on machines that join, leave and fail, under our policy and simpler ones", $"""
             {Seeds}
-              --nodes N         machines
-              --slices S        in the catalogue
-              --days D          days to simulate
+              --nodes N         machines (300)
+              --slices S        in the catalogue, of 1 GiB each (36000)
+              --days D          days to simulate (1095)
+              --sizes NAME      of models and donations: mixed or equal (mixed)
               --setting NAME    steady, harsh, outage or lose30 (steady)
-              --policy NAME     ours, at-once, by-free-space or all (all)
+              --policy A,B      ours, upgraded, groups, at-once, by-free-space or all (all)
             {Jobs}
             {Json}
             """),

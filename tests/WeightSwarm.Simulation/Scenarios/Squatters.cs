@@ -35,16 +35,16 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
         SetQuota(world, 100L << 30);
         StartFirst(world, honest, Second);
         world.RunFor(10 * Minute);
-        var baseline = MeasureTimeToTwoCopies(world, honest, 0);
+        var baseline = MeasureTimeToTwoCopies(world, honest, 0, claim: null);
         crowd.Join(Minute, streams: 3);
         world.RunFor(Hour);
-        crowd.Squat(lies);
+        var claim = crowd.Squat(lies);
         world.Progress.HostileResponse = node => _responses[node.Number % _responses.Length];
         world.RunFor(Hour);
-        var first = MeasureTimeToTwoCopies(world, honest, 1);
-        var second = MeasureTimeToTwoCopies(world, honest, 2);
+        var first = MeasureTimeToTwoCopies(world, honest, 1, claim);
+        var second = MeasureTimeToTwoCopies(world, honest, 2, claim);
         world.RunFor(Day);
-        var later = MeasureTimeToTwoCopies(world, honest, 3);
+        var later = MeasureTimeToTwoCopies(world, honest, 3, claim);
         figures["s to two copies without squatters"] = baseline / Second;
         figures["s to two copies at first"] = first / Second;
         figures["s to two copies of the second model"] = second / Second;
@@ -72,9 +72,10 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
                 $"{which} new model reached two copies after {tookMs / Second} s; the limit is {maxMs / Second} s");
     }
 
-    private long MeasureTimeToTwoCopies(SimWorld world, int honest, int number)
+    private long MeasureTimeToTwoCopies(SimWorld world, int honest, int number, Action? claim)
     {
         var entry = world.AddModel((int)world.Random.NextBelow(honest), number, NewSlices, (lies ? 16 : 1) * MiB);
+        claim?.Invoke();
         return world.RunUntil(
             "two copies of a new model", Day, world.FetchStepMs,
             () => Enumerable.Range(0, entry.Slices).All(s => world.Oracle.GetHolders(entry.ModelId, s).Count >= 2),

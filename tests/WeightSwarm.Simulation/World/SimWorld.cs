@@ -210,7 +210,8 @@ internal sealed class SimWorld : IDisposable
         Nodes[at].Handle(new CoreInput.Publish(record), EventKind.Publish);
     }
 
-    private Entry CreateEntry(int number, int slices, long sliceBytes, int copies)
+    /// <summary>Creates the entry of a model without publishing it.</summary>
+    public Entry CreateEntry(int number, int slices, long sliceBytes, int copies)
     {
         var name = System.Text.Encoding.UTF8.GetBytes($"model {number} of seed {Seed}");
         var piecesPerSlice = (int)(sliceBytes / PieceBytes);

@@ -1,10 +1,6 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Simulation.Churn;
 
 namespace WeightSwarm.Tests.Simulation;
@@ -30,6 +26,23 @@ public sealed class ChurnTests
         Assert.True(atOnce["traffic / destroyed, per mille"] > 10 * ours["traffic / destroyed, per mille"]);
         Assert.True(byFreeSpace["traffic / destroyed, per mille"] > ours["traffic / destroyed, per mille"] * 5 / 4);
         Assert.True(byFreeSpace["copies most"] > 2 * ours["copies most"]);
+    }
+
+    [Fact]
+    public void MixedModels_UnderChurn_StayWholeAndSaferThanInGroups()
+    {
+        var setting = ChurnSettings.Mixed with { Nodes = 40, Slices = 2_000, Days = 60 };
+
+        var ours = Measure(setting, "ours");
+        var groups = new ChurnWorld(setting, 1, world => new GroupPolicy(world));
+        groups.Survey.Sample(groups);
+
+        const string LargeLost = "30 % gone: 400 GiB lost, per million";
+        Assert.Equal(0, ours["models lost"]);
+        Assert.True(ours["copies made"] > 500, $"seed 1: only {ours["copies made"]} copies were made");
+        Assert.InRange(ours[LargeLost], 1, 10_000);
+        Assert.InRange(ours["whole copies of all, hundredths"], 470, 600);
+        Assert.True(groups.Survey.GetMeans().Single(mean => mean.Name == LargeLost).Mean > 5 * ours[LargeLost]);
     }
 
     [Fact]
@@ -68,83 +81,23 @@ public sealed class ChurnTests
     private static IEnumerable<long> GetSampleTimes(long hour, int count, int tenths) => Enumerable.Range(1, count)
         .Select(i => hour * ChurnSettings.Hour + i * tenths * 6 * ChurnSettings.Minute);
 
-    /// <summary>
-    /// Compares every slice with Core's counter, and the ranks of the top candidates for each open deficit.
-    /// </summary>
-    private static int Compare(ChurnWorld world, DaemonPolicy policy)
+    /// <summary>Compares every slice with Core's counter, and returns the number of deficits.</summary>
+    private static int Compare(ChurnWorld world, RepairPolicy policy)
     {
-        var view = BuildView(world);
+        var view = new ChurnViews(world).Build(new NodeId(Hash256.Compute("nobody"u8)), world.Catalogue.Models);
         var counter = new SliceReplicaCounter(view, world.Now);
-        var orders = new RendezvousOrderCache(world);
+        var deficits = 0;
         foreach (var model in view.Models)
             for (var slice = 0; slice < model.Entry.Slices; slice++)
             {
-                var number = world.Catalogue.GetModelNumber(model.Entry.ModelId) * world.Setting.SlicesPerModel + slice;
+                var number = world.Catalogue.GetModel(model.Entry.ModelId).FirstSlice + slice;
                 var (counted, own) = (counter.TallySlice(model, slice), policy.GetTally(number));
                 Assert.Equal((counted.Counts, counted.Need, counted.Urgency), (own.Counts, own.Need, own.Urgency));
-                Assert.Equal(counted.Need > 0, policy.Open.ContainsKey(number));
+                if (counted.Need > 0) deficits++;
             }
-        foreach (var number in policy.Open.Keys) CompareRanks(world, policy, orders, view, number);
-        return policy.Open.Count;
-    }
-
-    private static void CompareRanks(
-        ChurnWorld world, DaemonPolicy policy, RendezvousOrderCache orders, SwarmView view, int number)
-    {
-        var order = orders.GetOrder(number).Where(n => policy.IsEligible(world.Nodes[n], number)).Take(3).ToList();
-        for (var rank = 0; rank < order.Count; rank++)
-        {
-            var own = new LocalPlannerInput
-            {
-                FreeBytes = world.Nodes[order[rank]].FreeBytes,
-                DonatedBytes = world.Nodes[order[rank]].DonatedBytes,
-                Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-                Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-            };
-            var index = new PlannerNodeTable(view with { Self = world.Nodes[order[rank]].Id }, world.Now);
-            var entry = world.Catalogue.GetEntry(number);
-            var model = view.Models.Single(m => m.Entry.ModelId == entry.ModelId);
-            var slice = number % world.Setting.SlicesPerModel;
-            new ModelReplicaCounter(index, model).Count(slice, withOwnClaim: false);
-            var takers = new ReplicaPlacementRanker(index, own);
-            takers.SelectGroup(entry, slice);
-            Assert.Equal(rank, takers.Count(ChurnSettings.SliceBytes).Rank);
-        }
+        return deficits;
     }
 
     private static SortedDictionary<string, long> Measure(ChurnSettings setting, string policy) =>
         ChurnRun.Measure(setting, 1, policy, ChurnRun.Policies.Single(p => p.Name == policy).Make).Figures;
-
-    /// <summary>Builds the view that any node in the world would have.</summary>
-    private static SwarmView BuildView(ChurnWorld world) => new()
-    {
-        Version = 1,
-        Self = new NodeId(Hash256.Compute("nobody"u8)),
-        Policy = world.Setting.Policy,
-        EpochSalt = ChurnCatalogue.Salt,
-        Nodes = world.Nodes.Where(n => !n.IsForgotten)
-            .ToImmutableSortedDictionary(n => n.Id, n => new NetworkMemberSnapshot
-            {
-                Id = n.Id,
-                DonatedBytes = n.DonatedBytes,
-                FreeBytes = n.PublishedFreeBytes,
-                AbsentSinceMs = n.IsPresent ? null : n.OffSinceMs,
-            }),
-        Models = [.. world.Catalogue.Entries.OrderBy(e => e.ModelId).Select(e => BuildModelView(world, e))],
-    };
-
-    private static ModelReplicationSnapshot BuildModelView(ChurnWorld world, Entry entry)
-    {
-        var first = world.Catalogue.GetModelNumber(entry.ModelId) * world.Setting.SlicesPerModel;
-        var slices = Enumerable.Range(0, entry.Slices).ToList();
-        var holders = slices.SelectMany(s => world.Slices[first + s].Holders.Select(h => (Holder: h, Slice: s)))
-            .GroupBy(h => world.Nodes[h.Holder].Id).OrderBy(g => g.Key)
-            .Select(g => new ModelSlicesOnNode(
-                g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
-        var claims = slices.SelectMany(s => world.Slices[first + s].Claims
-            .Select(c => new SliceFetchAnnouncement(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
-                c.Source >= 0 ? world.NowMs : c.ProgressAtMs))
-            .OrderBy(c => c.Node));
-        return new ModelReplicationSnapshot(entry, [.. holders], [.. claims]);
-    }
 }

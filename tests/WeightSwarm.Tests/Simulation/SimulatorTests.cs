@@ -99,6 +99,8 @@ public sealed class SimulatorTests
     [InlineData("drain", 9)]
     [InlineData("drain-30", 20)]
     [InlineData("one-as", 20)]
+    [InlineData("whole-copies", 9)]
+    [InlineData("consolidate", 8)]
     [InlineData("buckets-cross", 28)]
     public void MultiDayFaultScenario_Passes(string name, int nodes)
     {

@@ -20,6 +20,8 @@ internal sealed record ReplicaDeletionInputs
     public required ImmutableArray<OtherSliceHolder> Holders { get; init; }
     /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
+    /// <summary>Whether the slice belongs to a fragment of a copy that this node is not going to complete.</summary>
+    public bool IsFragment { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;
     /// <summary>
@@ -37,8 +39,8 @@ internal sealed record ReplicaDeletionInputs
 
     /// <summary>
     /// Returns the number of replicas that must exist elsewhere before this one is deleted: the target, plus a safety
-    /// margin when trimming surplus replicas.
+    /// margin when trimming surplus replicas other than fragments.
     /// </summary>
     public int GetRequiredReplicas(SliceDeletionReason reason) =>
-        Target + (reason == SliceDeletionReason.Trim ? ReplicaDeletionProcedure.TrimMargin : 0);
+        Target + (reason == SliceDeletionReason.Trim && !IsFragment ? ReplicaDeletionProcedure.TrimMargin : 0);
 }

@@ -2,8 +2,10 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
@@ -11,6 +13,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
+    private readonly SortedDictionary<Hash256, HolderOrder> _orders = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = AuditFailingNodeFinder.Find(view.FailedAudits);
 
     /// <summary>Returns the facts that decide if a model slice may be deleted; null for an unknown model.</summary>
@@ -25,8 +28,31 @@ internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, I
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
                 .Select(h => ToReleaseHolder(h, model, slice))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+            IsFragment = IsFragment(seen),
         };
     }
+
+    /// <summary>
+    /// Whether this node's replica is the one to trim: enough holders that precede it in the <see cref="HolderOrder"/>
+    /// have the slice. If any holder could trim any surplus slice, none would be left with a whole copy.
+    /// </summary>
+    public bool IsSurplus(ModelReplicationSnapshot model, ReplicaDeletionInputs facts)
+    {
+        var required = facts.GetRequiredReplicas(SliceDeletionReason.Trim);
+        if (facts.Holders.Length < required) return false;
+        var order = GetOrder(model);
+        var ahead = facts.Holders.Where(h => h.Counts && order.GetRank(h.Node) < order.GetRank(self));
+        return ReplicaDeletionProcedure.CountIndependent(ahead, facts.Target) >= required;
+    }
+
+    // A target that a curator has lowered keeps its margin, because the curator's key may have been stolen.
+    private bool IsFragment(ModelReplicationSnapshot model) =>
+        (model.IsFounderEntry || model.GetCataloguedTarget(view.Policy) >= view.Policy.Copies)
+        && GetOrder(model).IsFragment(self);
+
+    private HolderOrder GetOrder(ModelReplicationSnapshot model) =>
+        _orders.TryGetValue(model.Entry.ModelId, out var order) ? order
+            : _orders[model.Entry.ModelId] = new HolderOrder(view, model, now);
 
     public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
 
@@ -41,7 +67,7 @@ internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, I
     }
 
     /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
-    public ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
+    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
     {
         if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
         if (!_domains.TryGetValue(node.Id, out var domains))

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
@@ -18,8 +17,8 @@ internal sealed record SliceDeletionCandidate(
 
 /// <summary>
 /// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
-/// first. Slices that have exceeded their replica target plus a margin for a week are also selected, unless the model
-/// has changed or disappeared at its download origin.
+/// first. Slices that have been surplus on this node for a week are also selected, unless the model has changed or
+/// disappeared at its download origin.
 /// </summary>
 internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replication, SplitMix64 random)
 {
@@ -105,14 +104,12 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
                 var key = (model.Entry.ModelId, slice);
                 if (_candidates.ContainsKey(key) || reader.Read(key.ModelId, slice) is not { } facts) continue;
                 // Ignore other nodes' intents here: the tickets decide between concurrent releases.
-                var surplus = ReplicaDeletionProcedure.CountSeen(facts) - facts.GetRequiredReplicas(
-                    SliceDeletionReason.Trim);
-                if (surplus < 0) continue;
+                if (!reader.IsSurplus(model, facts)) continue;
                 _surplusSince[key] = since.TryGetValue(key, out var at) && conditions.BlockedReason is null
                     ? at : now.MonotonicMs;
                 if (now.MonotonicMs - _surplusSince[key] < view.Policy.Timings.SurplusMs) continue;
                 var delay = before.TryGetValue(key, out var known)
-                    ? known.DelayMs : ComputeTrimDelayMs(view, model, slice, reader, surplus + 1);
+                    ? known.DelayMs : random.NextBelow(view.Policy.Timings.ReleaseJitterMs);
                 _candidates[key] = new SliceDeletionCandidate(
                     SliceDeletionReason.Trim, delay, DeadlineUnixMs: null,
                     CheckEntrySettled(model, view.Policy.Timings, now));
@@ -124,34 +121,5 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
         var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
         return now.UnixMs - model.ChangedMs < settle
             ? $"its catalogue entry changed less than {DurationFormatter.FormatCompact(settle)} ago" : null;
-    }
-
-    /// <summary>
-    /// Returns how long this node waits before deleting a surplus replica. Badly placed replicas go first: those that
-    /// share a failure domain, then those last in rendezvous hash order. The first <paramref name="surplus"/> nodes
-    /// start together, and each further node one step later.
-    /// </summary>
-    private long ComputeTrimDelayMs(
-        SwarmView view, ModelReplicationSnapshot model, int slice, ReplicaDeletionInputsReader reader, int surplus)
-    {
-        var key = RendezvousHashing.GetGroupKey(model.Entry, slice);
-        var holders = model.Holders
-            .Where(h => h.Verified.Contains(slice) && view.Nodes.ContainsKey(h.Node))
-            .Select(h => view.Nodes[h.Node]).Where(n => n.Id == self || n.AbsentSinceMs is null).ToList();
-        var order = holders
-            .OrderByDescending(n => IsDuplicate(n, holders, reader))
-            .ThenByDescending(n =>
-                RendezvousHashing.ComputeScore(view.EpochSalt, key, n.Id, RendezvousHashing.GetWeight(n.DonatedBytes)))
-            .ThenBy(n => n.Id).Select(n => n.Id).ToList();
-        var slot = Math.Max(0, order.IndexOf(self) - surplus + 1);
-        return slot * view.Policy.Timings.ReleaseStepMs + random.NextBelow(view.Policy.Timings.ReleaseJitterMs);
-    }
-
-    private static bool IsDuplicate(
-        NetworkMemberSnapshot node, List<NetworkMemberSnapshot> holders, ReplicaDeletionInputsReader reader)
-    {
-        var domains = reader.GetDomains(node);
-        return !domains.IsEmpty &&
-            holders.Any(other => other.Id != node.Id && reader.GetDomains(other).Any(domains.Contains));
     }
 }

@@ -11,6 +11,9 @@ public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<Replicat
     /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
     public ImmutableArray<FetchProgressCheck> ClaimChecks { get; init; } = [];
 
+    /// <summary>The monotonic time at which this node may next fetch a slice to complete a copy, or null.</summary>
+    public long? ConsolidationDueMs { get; init; }
+
     /// <summary>A plan with no steps.</summary>
     public static Plan Empty { get; } = new(0, 0, []);
 }

@@ -21,15 +21,18 @@ internal sealed class PlannerPass
     private readonly FetchAnnouncementBudget _budget;
     private readonly FetchProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
+    private readonly CopyConsolidator _consolidator;
+    private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
 
-    public PlannerPass(SwarmView view, LocalPlannerInput own, Instant now)
+    public PlannerPass(SwarmView view, LocalPlannerInput own, CopyConsolidator consolidator, Instant now)
     {
         _view = view;
         _own = own;
+        _consolidator = consolidator;
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
         _budget = new FetchAnnouncementBudget(view.Policy, own);
@@ -48,9 +51,15 @@ internal sealed class PlannerPass
         var loop = new SliceFetchScheduler(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
+        var spareBytes = _budget.Open == 0 && _own.ClaimLimit > 0 ? loop.SpareBytes : 0;
+        if (_consolidator.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
         // OrderBy is stable, so the order within an urgency class is kept.
         var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
-        return new Plan(_view.Version, _view.Epoch, [.. steps]) { ClaimChecks = [.. _claimChecks.Found] };
+        return new Plan(_view.Version, _view.Epoch, [.. steps])
+        {
+            ClaimChecks = [.. _claimChecks.Found],
+            ConsolidationDueMs = _consolidator.DueMs,
+        };
     }
 
     private void ScanModel(ModelReplicationSnapshot model)
@@ -60,19 +69,32 @@ internal sealed class PlannerPass
         var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
             ? $"declined by this node's owner: {rule.DescribeWithReason()}" : null;
+        var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
             var count = tally.Count(slice, withOwnClaim: false);
-            if (!model.Claims.IsEmpty && CanChallengeClaims)
+            needsRepair |= count.NeedBeforeClaims > 0;
+            if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(model.Entry, count) is null)
+                nextMissing = slice;
+            if (!model.Claims.IsEmpty && TrustsView)
                 SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
             if (fetching.Contains(slice)) ReviewFetch(tally, slice, count, held.Contains(slice));
             else if (count.Need > 0) AddDeficit(tally, slice, count, held.Contains(slice));
             else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, count));
         }
+        if (!needsRepair && nextMissing >= 0) AddPartialCopy(model, held, nextMissing);
     }
 
-    /// <summary>Whether this node trusts its view enough to ask others to prove their fetch progress.</summary>
-    private bool CanChallengeClaims =>
+    private void AddPartialCopy(ModelReplicationSnapshot model, SliceSet held, int slice)
+    {
+        _candidates.SelectGroup(model.Entry, slice);
+        var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
+        _partialCopies.Add(
+            new PartialCopy(model, slice, _candidates.OwnScore, ModelShare.GetBytes(model.Entry, missing)));
+    }
+
+    /// <summary>Whether this node trusts its view enough to challenge claims, or to give way to them.</summary>
+    private bool TrustsView =>
         !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalNodeHealthScore.DegradedScore;
 
     private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
@@ -90,7 +112,11 @@ internal sealed class PlannerPass
         _budget.Add(bytes, count.UrgencyBeforeClaims);
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, tally, slice, _candidates.OwnScore);
         // Never cancel the repair of a slice that is already held.
-        var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(_nodes, tally, count, claim, _own);
+        var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
+            _nodes, tally, count, claim, _own, _consolidator.IsFetching(model.ModelId, slice));
+        if (why is null && !held && TrustsView && FetchCancellationRule.MayCancel(claim)
+            && _candidates.HasLostRace(tally, count, bytes))
+            why = "other nodes started on this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,

@@ -24,7 +24,7 @@ internal static class ReplicationPlanExpiry
         foreach (var model in view.Watched)
             if (IsTimeDependent(model))
                 return now.MonotonicMs;
-        var until = long.MaxValue;
+        var until = plan.ConsolidationDueMs ?? long.MaxValue;
         foreach (var node in view.Nodes.Values)
         {
             if (node.AbsentSinceMs is { } since)

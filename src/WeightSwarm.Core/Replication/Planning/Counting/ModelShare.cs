@@ -13,6 +13,9 @@ internal readonly record struct ModelShare(int Slices, long Bytes, int ClaimedPe
 {
     private static readonly ModelShare _none = new(0, 0, 0, long.MaxValue);
 
+    /// <summary>When this node first saw the oldest of the claims, in monotonic milliseconds; null if none.</summary>
+    public long? StartedMs { get; init; }
+
     /// <summary>Returns the share of every known node that holds or claims some of a model, by node index.</summary>
     public static SortedList<int, ModelShare> Collect(PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
@@ -39,10 +42,14 @@ internal readonly record struct ModelShare(int Slices, long Bytes, int ClaimedPe
             {
                 ClaimedPercent = share.ClaimedPercent + (isFulfilled ? 0 : claim.ProgressPercent),
                 IdleMs = Math.Min(share.IdleMs, nodes.Now.MonotonicMs - claim.ProgressAtMs),
+                StartedMs = Math.Min(share.StartedMs ?? long.MaxValue, claim.StartedMs),
             };
         }
         return shares;
     }
+
+    /// <summary>Whether bytes may fit on a node, whose published free space is rounded down by up to a third.</summary>
+    public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;
 
     /// <summary>Returns the size on disk of some slices of a model, ignoring numbers beyond its last slice.</summary>
     public static long GetBytes(Entry model, IEnumerable<int> slices) =>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -25,6 +26,9 @@ internal enum NodeOnlineStatus : byte
     Lost,
 }
 
+/// <summary>A flag that keeps a node, or its failure domains, from being chosen for a model slice.</summary>
+internal enum MarkKind { Holding, Idle, Occupied }
+
 /// <summary>
 /// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Values that are the same for
 /// every model slice are precomputed. Per-slice flags (which nodes and failure domains have a replica) are cleared by
@@ -37,6 +41,7 @@ internal sealed class PlannerNodeTable
     private readonly List<string> _domainNames = [];
     private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
     private readonly int[] _countedBy, _occupiedBy;
+    private readonly List<(int Node, MarkKind Kind)> _marks = [];
     private int _mark;
 
     public PlannerNodeTable(SwarmView view, Instant now)
@@ -123,15 +128,27 @@ internal sealed class PlannerNodeTable
     public void ClearMarks(int target)
     {
         _mark++;
+        _marks.Clear();
         Locations?.StartSlice(target);
     }
 
-    public void MarkHolding(int node) => _holding[node] = _mark;
+    /// <summary>The flags set for the current model slice. Slices with equal flags have the same candidates.</summary>
+    public ReadOnlySpan<(int Node, MarkKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
+
+    public void MarkHolding(int node)
+    {
+        _holding[node] = _mark;
+        _marks.Add((node, MarkKind.Holding));
+    }
 
     /// <summary>Whether the node stores the current model slice or has validly announced fetching it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
-    public void MarkIdle(int node) => _idle[node] = _mark;
+    public void MarkIdle(int node)
+    {
+        _idle[node] = _mark;
+        _marks.Add((node, MarkKind.Idle));
+    }
 
     /// <summary>Whether the node announced a fetch of the current model slice, but then timed out.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
@@ -146,6 +163,7 @@ internal sealed class PlannerNodeTable
     public void MarkOccupied(int node)
     {
         Mark(node, _occupied, _occupiedBy);
+        _marks.Add((node, MarkKind.Occupied));
         Locations?.Add(node);
     }
 

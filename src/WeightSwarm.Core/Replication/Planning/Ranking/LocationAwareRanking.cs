@@ -2,7 +2,7 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
 /// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries:
-/// nodes in the locations with the fewest replicas first, then by <see cref="PlacementOrder"/>. Each ranked node is
+/// nodes in the locations with the fewest replicas first, then by placement order. Each ranked node is
 /// counted as a replica at its location, so the remaining order does not change when the first ones start fetching.
 /// </summary>
 /// <param name="locations">Location counts of the slice's replicas and claims.</param>

@@ -13,18 +13,23 @@ internal static class FetchCancellationRule
 {
     private const int NoCancelPercent = 90;
 
+    /// <summary>Whether enough of a fetch remains that it is worth cancelling.</summary>
+    public static bool MayCancel(SliceFetchAnnouncement claim) => claim.ProgressPercent < NoCancelPercent;
+
     /// <summary>
     /// Returns why this node should stop fetching a model slice, or null to continue. The slice must be the last one
-    /// that <paramref name="tally"/> counted, and the count must exclude this node's fetch.
+    /// that <paramref name="tally"/> counted, and the count must exclude this node's fetch. A fetch that
+    /// <paramref name="completesCopy"/> is meant to exceed the target.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchAnnouncement claim,
-        LocalPlannerInput own)
+        LocalPlannerInput own, bool completesCopy)
     {
-        if (claim.ProgressPercent >= NoCancelPercent) return null;
+        if (!MayCancel(claim)) return null;
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
+        if (completesCopy) return null;
         // A node that distrusts its own view does not cancel anything because of it.
         if (own.InStartupQuiet || own.Health >= LocalNodeHealthScore.DegradedScore) return null;
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>
 /// Ranks this node among the candidates to store a model slice. A candidate is reachable, trusted (not new), accepts
 /// new data and has space. It does not already store, fetch or decline the slice, and shares no failure domain with a
-/// replica. The <see cref="PlacementOrder"/> is computed once per model, so a slice costs a few nanoseconds per
-/// candidate.
+/// replica. The <see cref="PlacementOrder"/> is computed once per model, and the rank once per run of slices with the
+/// same holders.
 /// </summary>
 internal sealed class ReplicaPlacementRanker
 {
@@ -23,9 +23,13 @@ internal sealed class ReplicaPlacementRanker
     private readonly long _ownFreeBytes;
     private Entry? _entry;
     private PlacementOrder? _order;
+    private ulong[]? _allocationKeys;
     private ulong _groupDigest, _ownKey;
     private int _group = -1, _bucket;
     private bool _scored;
+    // The latest ranking, what it was computed for, and the bytes counted since that are not yet in _requested.
+    private (FetchCandidateRank Rank, long Bytes, (int, MarkKind)[] Marks)? _ranked;
+    private Int128 _requestedOfEligible;
 
     public ReplicaPlacementRanker(PlannerNodeTable nodes, LocalPlannerInput own)
     {
@@ -56,6 +60,7 @@ internal sealed class ReplicaPlacementRanker
     {
         get
         {
+            AddUpRequested();
             Int128 sum = 0;
             for (var i = 0; i < _candidates.Length; i++)
                 sum += GetUsableBytes(_nodes.FreeBytes[_candidates[i]], _requested[i]);
@@ -82,7 +87,10 @@ internal sealed class ReplicaPlacementRanker
     public void SelectGroup(Entry model, int slice)
     {
         if (model.ModelId != _entry?.ModelId)
-            (_entry, _order, _group, _scored, _bucket) = (model, null, -1, false, _nodes.GetBucket(model));
+        {
+            (_entry, _bucket, _group) = (model, _nodes.GetBucket(model), -1);
+            (_order, _allocationKeys, _scored) = (null, null, false);
+        }
         var group = slice / RendezvousHashing.GetGroupSize(model);
         if (group == _group) return;
         _group = group;
@@ -97,16 +105,31 @@ internal sealed class ReplicaPlacementRanker
     public FetchCandidateRank Count(long bytes)
     {
         var count = Peek(bytes);
+        _requestedOfEligible += bytes;
+        return count;
+    }
+
+    private void AddUpRequested()
+    {
+        if (_requestedOfEligible == 0) return;
         for (var i = 0; i < _candidates.Length; i++)
             if (_eligible[i])
-                _requested[i] += bytes;
-        return count;
+                _requested[i] += _requestedOfEligible;
+        _requestedOfEligible = 0;
     }
 
     /// <summary>Like <see cref="Count"/>, but leaves each node's total of requested bytes unchanged.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
+        if (_ranked is not { } known || known.Bytes != bytes || !_nodes.Marks.SequenceEqual(known.Marks))
+            _ranked = known = (Rank(bytes), bytes, _nodes.Marks.ToArray());
+        return known.Rank;
+    }
+
+    private FetchCandidateRank Rank(long bytes)
+    {
+        AddUpRequested();
         int others = 0, full = 0, fitting = 0;
         for (var i = 0; i < _candidates.Length; i++)
         {
@@ -150,6 +173,27 @@ internal sealed class ReplicaPlacementRanker
         return new WorkersAhead(sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100);
     }
 
+    /// <summary>
+    /// Whether this node has only just started the model, and has since learned that enough nodes ahead of it are
+    /// making whole copies. Claims compete per group of slices, which would split one copy between the rivals.
+    /// Call <see cref="SelectGroup"/> for the last counted slice first.
+    /// </summary>
+    public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
+    {
+        var share = Order.Shares.GetValueOrDefault(_nodes.Self);
+        if (_entry!.Slices == 1 || share is not { Slices: 0, StartedMs: { } since }
+            || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
+            return false;
+        var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
+        var rivals = Order.Shares.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
+            && Order.CanFinish(rival.Key)
+            && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
+            && (tally.ValidClaims.Any(claim => claim.Node == rival.Key)
+                || WillContinue(rival.Key, rival.Value, count.UrgencyBeforeClaims, bytes))).ToList();
+        var wanted = Math.Max(count.NeedBeforeClaims, count.UrgencyBeforeClaims == RepairUrgency.U0 ? 2 : 1);
+        return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
+    }
+
     private bool WillContinue(int node, ModelShare share, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
@@ -168,11 +212,11 @@ internal sealed class ReplicaPlacementRanker
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
     {
-        if (!_scored) ScoreAll();
+        _allocationKeys ??= [.. _candidates.Select(Order.GetAllocationKey)];
         var self = _nodes.Self;
         var first = (Crowding: ExceededLocationLimits.Both, Key: ulong.MaxValue, Node: int.MaxValue);
-        if (self >= 0 && IsCandidate(self)) Consider(self, _ownKey);
-        for (var i = 0; i < _candidates.Length; i++) Consider(_candidates[i], _keys[i]);
+        if (self >= 0 && IsCandidate(self)) Consider(self, Order.GetAllocationKey(self));
+        for (var i = 0; i < _candidates.Length; i++) Consider(_candidates[i], _allocationKeys[i]);
         return first.Node == int.MaxValue ? -1 : first.Node;
 
         void Consider(int node, ulong key)
@@ -208,7 +252,7 @@ internal sealed class ReplicaPlacementRanker
 
     private void ScoreAll()
     {
-        _scored = true;
+        (_scored, _ranked) = (true, null);
         for (var i = 0; i < _candidates.Length; i++) _keys[i] = Order.GetKey(_candidates[i]);
         _ownKey = _nodes.Self >= 0 ? Order.GetKey(_nodes.Self) : Order.GetNewcomerKey(OwnModelScore, _ownFreeBytes);
         _byLocation?.Sort(_ownKey);

@@ -40,6 +40,10 @@ internal sealed class SliceFetchScheduler(
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
 
+    /// <summary>The free bytes that no repair needs after <see cref="Decide(List{ReplicaDeficit})"/>.</summary>
+    public long SpareBytes => _spaceIsScarce ? 0
+        : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _started.ReservedBytes));
+
     /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
     public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
     {
@@ -131,10 +135,11 @@ internal sealed class SliceFetchScheduler(
         var leftUntil = seen.GetLeftToWorkersUntilMs(deficit.Urgency, waits, patience);
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs)) + turn * waits.StepMs
             + deficit.JitterMs;
+        // If space is scarce, the workers may well fill up before they reach the slice.
+        if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.Bytes;
         if (now < leftUntil)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 "left to the nodes that are copying this model: starts if they stop or are too slow");
-        if (slot <= LastReservingSlot) _reservedInLevel += deficit.Bytes;
         if (now < confirmed)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 $"waiting {DurationFormatter.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");

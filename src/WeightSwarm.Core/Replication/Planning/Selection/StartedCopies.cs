@@ -37,9 +37,10 @@ internal sealed class StartedCopies
         return bytes;
     }
 
-    /// <summary>Returns false if the reservations leave too little for all that a slice's model is missing.</summary>
-    public bool CanFinish(ReplicaDeficit deficit, long freeBytes) => GetReservedBytes(deficit) is var reserved
-        && (reserved == 0 || freeBytes - reserved >= _unstarted[deficit.Model.ModelId].Sum());
+    /// <summary>Returns false if a slice would start a model that the unreserved space cannot finish.</summary>
+    public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
+        deficit.Urgency == RepairUrgency.U0 || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
+        || freeBytes - GetReservedBytes(deficit) >= missing.Sum();
 
     /// <summary>Records that a slice is being fetched, which starts its model.</summary>
     public void OnTaken(ReplicaDeficit deficit)

@@ -45,6 +45,8 @@ public sealed class ReplicaDeletionManagerTests
             PushRecord(peer, RecordKind.Node, [], new V1.Node
             {
                 FreeBytes = 1,
+                // The holders with the largest donations keep their copies, so this node is the one to trim.
+                DonatedBytes = 1UL << 50,
                 Endpoints =
                 {
                     new V1.Endpoint

@@ -154,6 +154,19 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
+    public void TwoNodes_ThatStartTheSameCopyAtOnce_LeaveItToOne()
+    {
+        var swarm = CreateSwarm(3, 4).Claims(Worker, 0).Claims(Viewer, 8);
+
+        var actions = new[] { (Node: Worker, Slice: 0), (Node: Viewer, Slice: 8) }.Select(racer =>
+            new ReplicationPlanner().Plan(
+                swarm.SeenBy(racer.Node), SwarmFixture.CreateSituation(fetching: SliceSet.Create([racer.Slice])),
+                SwarmFixture.Now).Steps.Single(step => step.Slice == racer.Slice).Action);
+
+        Assert.Equal([ReplicationPlanAction.Fetch, ReplicationPlanAction.Cancel], actions.Order());
+    }
+
+    [Fact]
     public void Workers_MustProveProgress_HoweverManyTheyAre()
     {
         var swarm = CreateSwarm(1, 5).Nodes(20, 29).Node(Worker, free: 0);

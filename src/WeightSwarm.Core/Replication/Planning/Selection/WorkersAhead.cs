@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
-namespace WeightSwarm.Core.Replication.Planning.Ranking;
+namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// The nodes ahead of this one that are working through a model and will reach a given slice. A node claims only a few

@@ -1,8 +1,9 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
-namespace WeightSwarm.Core.Replication.Planning.Ranking;
+namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// The order in which nodes take the slices of one model. A model is lost with any one of its slices, so the order puts
@@ -46,14 +47,25 @@ internal sealed class PlacementOrder
     public bool IsWorking(int node) =>
         Shares.TryGetValue(node, out var share) && share.IdleMs <= _nodes.Timings.U2.ClaimTtlMs;
 
+    /// <summary>Whether a node's published free space is enough for what it lacks of the model.</summary>
+    public bool CanFinish(int node) => _nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
+
     /// <summary>Returns the sort key of a node in the table; lower is better.</summary>
-    public ulong GetKey(int node)
+    public ulong GetKey(int node) => GetKey(node, IsWorking(node));
+
+    /// <summary>
+    /// Returns a node's sort key for the allocation of scarce space, on which nodes must agree before they have seen
+    /// each other's claims. Claims therefore count only if they may lead to a whole copy.
+    /// </summary>
+    public ulong GetAllocationKey(int node) => GetKey(
+        node, IsWorking(node) && ModelShare.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
+
+    private ulong GetKey(int node, bool isWorking)
     {
         var score = RendezvousHashing.ComputeScore(Digest, _nodes.Digests[node], _nodes.Weights[node]);
         var freeBytes = _nodes.FreeBytes[node];
         if (!Shares.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
-        var tier = IsWorking(node) ? Tier.Working : freeBytes >= _modelBytes - share.Bytes ? Tier.CanFinish
-            : Tier.HoldsSome;
+        var tier = isWorking ? Tier.Working : CanFinish(node) ? Tier.CanFinish : Tier.HoldsSome;
         if (tier != Tier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);
         // A score has 63 bits at most.
         return (ulong)tier << TierShift | (ulong)(MaxSlices - Math.Min(MaxSlices, share.Slices)) << SlicesShift

@@ -1,0 +1,97 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Holdings;
+
+namespace WeightSwarm.Simulation.Churn;
+
+/// <summary>
+/// Advances the trims that a policy starts through intent, wait and proofs of possession, using
+/// <see cref="ReplicaDeletionProcedure"/>.
+/// </summary>
+internal abstract class ChurnReleases(ChurnWorld world)
+{
+    private const int Neighbours = 6;
+    private readonly HashSet<(int Slice, int Node)> _fragments = [];
+    private readonly SortedDictionary<(int Slice, int Node), ReplicaDeletionAttempt> _releases = [];
+
+    protected ChurnWorld World => world;
+
+    protected int TrimFloor => world.Setting.Policy.Copies + ReplicaDeletionProcedure.TrimMargin;
+
+    public virtual void OnEvent(ScheduledEvent scheduled) => Advance((scheduled.Subject, scheduled.Generation));
+
+    protected void StartRelease(int number, int holder, int slot, bool isFragment)
+    {
+        if (_releases.ContainsKey((number, holder))) return;
+        if (isFragment) _fragments.Add((number, holder));
+        else _fragments.Remove((number, holder));
+        var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
+            world.Random.NextBelow(world.Timings.ReleaseJitterMs);
+        _releases[(number, holder)] = new ReplicaDeletionAttempt
+        {
+            Model = world.Slices[number].Model.Entry.ModelId,
+            Slice = number - world.Slices[number].Model.FirstSlice,
+            Reason = SliceDeletionReason.Trim,
+            DueMs = world.NowMs + delay,
+        };
+        world.Schedule(world.NowMs + delay, ChurnEventKind.Release, number, holder);
+    }
+
+    private void Advance((int Slice, int Node) key)
+    {
+        if (!_releases.TryGetValue(key, out var release)) return;
+        var node = world.Nodes[key.Node];
+        // A node that was offline starts again a week later.
+        if (!node.On || world.NowMs - node.OnSinceMs < world.Timings.SurplusMs)
+        {
+            _releases.Remove(key);
+            return;
+        }
+        var step = GetNextStep(node, key, release);
+        if (step.Action == ReplicaDeletionAction.Challenge)
+            step = GetNextStep(node, key, RecordProofs(step.Release, key.Slice));
+        _releases[key] = step.Release;
+        if (step.Action is ReplicaDeletionAction.Drop or ReplicaDeletionAction.Complete) _releases.Remove(key);
+        if (step.Action == ReplicaDeletionAction.Withdraw) world.Figures.TrimsWithdrawn++;
+        if (step.Action == ReplicaDeletionAction.Complete) world.RemoveCopy(node, key.Slice);
+        if (_releases.ContainsKey(key))
+            world.Schedule(
+                Math.Max(step.Release.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
+                key.Node);
+    }
+
+    private ReplicaDeletionStep GetNextStep(
+        ChurnNode node, (int Slice, int Node) key, ReplicaDeletionAttempt release) =>
+        new ReplicaDeletionProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
+
+    private ReplicaDeletionInputs GetFacts((int Slice, int Node) key) => new()
+    {
+        Target = world.Setting.Policy.Copies,
+        Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
+            .OrderBy(n => n.Id).Select(n => new OtherSliceHolder(n.Id, [], n.IsPresent))],
+        Intents = [.. GetIntents(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
+        IsFragment = _fragments.Contains(key),
+        Wanted = world.Slices[key.Slice].Present > (_fragments.Contains(key) ? world.Setting.Policy.Copies : TrimFloor),
+        BlockedReason = world.IsCircuitBreakerOpen ? "circuit breaker is open" : null,
+        Neighbours = Neighbours,
+    };
+
+    private IEnumerable<ReplicaDeletionIntent> GetIntents(int slice) => world.Slices[slice].Holders
+        .Where(h => _releases.TryGetValue((slice, h), out var r) && r.IsPending)
+        .Select(h => new ReplicaDeletionIntent(slice, _releases[(slice, h)].Ticket));
+
+    /// <summary>Records a proof of possession from every running holder.</summary>
+    private ReplicaDeletionAttempt RecordProofs(ReplicaDeletionAttempt release, int slice)
+    {
+        foreach (var holder in world.Slices[slice].Holders)
+        {
+            var pending = _releases.TryGetValue((slice, holder), out var own) && own.IsPending;
+            release = ReplicaDeletionProcedure.RecordProof(
+                release, world.Nodes[holder].Id,
+                world.Nodes[holder].On ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Offline,
+                pending ? own!.Ticket.IssuedMs : 0);
+        }
+        return release;
+    }
+}
