@@ -1,87 +1,97 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Export.Restore;
 
+/// <summary>The result of copying this node's pieces into a restore's staging folder.</summary>
+/// <param name="Staged">For each piece of the model, whether it is known to be intact in the staging folder.</param>
+/// <param name="Incomplete">The selected files that still lack a piece.</param>
+/// <param name="MissingSlices">The slices of the pieces that they lack.</param>
+/// <param name="FoundDamage">Whether one of those pieces is in a slice that this node holds.</param>
+internal sealed record LocalCopyResult(
+    bool[] Staged, IReadOnlyList<MetainfoFile> Incomplete, SliceSet MissingSlices, bool FoundDamage);
+
 /// <summary>
-/// Copies a model from this node's own folders into a restore's staging folder, if it is uncatalogued or the node is
-/// paused or has a monthly cap. Each piece is taken from the first folder in which its hash matches.
+/// Copies every piece that this node has from its own folders into a restore's staging folder. No BitTorrent engine is
+/// involved, so rate limits, pauses and the traffic count do not apply.
 /// </summary>
-internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
+internal sealed class LocalRestoreCopier(
+    LocalPieceReader source, RestoreFileSelection selection, RestoreStagingFolder staging,
+    Action<RestoreProgress> report)
 {
-    private const int MaxListed = 5;
+    private readonly Metainfo _metainfo = selection.Content.Metainfo;
+    private readonly long _totalBytes = selection.Bytes;
+    private readonly List<int> _missing = [];
+    private long _doneBytes;
 
-    /// <summary>Whether a failure leaves the staging folder in place, for a download to complete.</summary>
-    public bool KeepsStaging { get; init; }
+    private string Root => Path.Combine(staging.Files, _metainfo.Name);
 
-    /// <summary>Copies the selected files into the staging folder.</summary>
-    /// <exception cref="ControlException">Some files are incomplete on this node. A staging folder that was empty is
-    /// removed.</exception>
-    public void Copy(
-        RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report,
-        CancellationToken cancellation)
+    /// <summary>Copies the pieces that are not staged yet. Call it once.</summary>
+    /// <exception cref="ControlException">The target volume is full or faulty.</exception>
+    public async Task<LocalCopyResult> CopyAsync(CancellationToken cancellation)
     {
-        var metainfo = selection.Content.Metainfo;
-        var sources = FindSources(selection.Content).ToList();
-        var (buffer, done, total) = (new byte[metainfo.PieceLength], 0L, selection.Bytes);
-        // A staging folder from an earlier fetch may have pieces that this node lacks.
-        var (root, wasEmpty) = (Path.Combine(staging.Files, metainfo.Name), staging.GetAllocatedBytes() == 0);
-        var staged = new PieceSourceFolder(root, ModelDiskLayout.CreateUncut(metainfo));
-        var incomplete = selection.Indexes.Select(i => metainfo.Files[i]).Where(file => !TryCopy(file)).ToList();
-        if (incomplete.Count == 0) return;
-        if (wasEmpty && !KeepsStaging) staging.Delete();
-        throw CreateError(selection.Content.Entry, incomplete);
-
-        bool TryCopy(MetainfoFile file)
+        var recorded = staging.LoadVerified(_metainfo);
+        var staged = recorded ?? new bool[_metainfo.Pieces];
+        if (recorded is null && staging.GetAllocatedBytes() > 0)
+            await Task.Run(() => FindStaged(staged, cancellation), cancellation);
+        List<MetainfoFile> incomplete = [];
+        foreach (var file in selection.Indexes.Select(i => _metainfo.Files[i]))
         {
-            var path = Path.Combine(root, file.Path);
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            using var target = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            var missingBefore = _missing.Count;
+            await CopyFileAsync(file, staged, cancellation);
+            if (_missing.Count > missingBefore) incomplete.Add(file);
+        }
+        return new LocalCopyResult(
+            staged, incomplete, SliceSet.Create(_missing.Select(selection.Content.Entry.GetSliceIndex).Distinct()),
+            _missing.Exists(source.IsHeld));
+    }
+
+    /// <summary>Hashes the data of an earlier run that left no record of its pieces.</summary>
+    private void FindStaged(bool[] staged, CancellationToken cancellation)
+    {
+        var folder = new PieceSourceFolder(Root, ModelDiskLayout.CreateUncut(_metainfo));
+        var (buffer, done) = (new byte[_metainfo.PieceLength], 0L);
+        foreach (var file in selection.Indexes.Select(i => _metainfo.Files[i]))
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
             {
                 cancellation.ThrowIfCancellationRequested();
-                var bytes = buffer.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
-                if (wasEmpty || !staged.TryRead(metainfo, piece, bytes.Span))
-                {
-                    if (!sources.Exists(source => source.TryRead(metainfo, piece, bytes.Span))) return false;
-                    RandomAccess.Write(target, bytes.Span, (piece - file.FirstPiece) * metainfo.PieceLength);
-                }
-                report(new RestoreProgress("fetching", done += bytes.Length, total, 1, 0, file.Path));
+                var bytes = buffer.AsSpan(0, (int)_metainfo.GetPieceBytes(piece));
+                staged[piece] = folder.TryRead(_metainfo, piece, bytes);
+                report(new RestoreProgress("checking", done += bytes.Length, _totalBytes, 0, 0, file.Path));
             }
-            return true;
+    }
+
+    private async Task CopyFileAsync(MetainfoFile file, bool[] staged, CancellationToken cancellation)
+    {
+        foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
+        {
+            if (!staged[piece] && await source.ReadAsync(piece, cancellation) is { IsEmpty: false } bytes)
+            {
+                Write(file, piece, bytes.Span);
+                staged[piece] = true;
+            }
+            if (!staged[piece]) _missing.Add(piece);
+            else
+                report(new RestoreProgress(
+                    "copying", _doneBytes += _metainfo.GetPieceBytes(piece), _totalBytes, 0, 0, file.Path));
         }
     }
 
-    private IEnumerable<PieceSourceFolder> FindSources(ValidatedModelMetadata content)
+    private void Write(MetainfoFile file, int piece, ReadOnlySpan<byte> bytes)
     {
-        foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            yield return new PieceSourceFolder(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo));
-        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
-            .Select(d => d.Donation))
-            if (DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId) is var folder
-                && Directory.Exists(folder))
-                yield return new PieceSourceFolder(
-                    Path.Combine(folder, content.Metainfo.Name),
-                    ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation.Id), folder));
-    }
-
-    private ControlException CreateError(Entry entry, List<MetainfoFile> files)
-    {
-        var names = string.Join(", ", files.Take(MaxListed).Select(file => file.Path))
-            + (files.Count > MaxListed ? $" and {files.Count - MaxListed} more" : "");
-        var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
-            .Select(ledger.GetStatus)
-            .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
-        return new ControlException(
-            ControlExit.Incomplete, "incomplete",
-            $"{entry.Model} is not in the catalogue or the node is paused, so only this node's files are used, and " +
-            $"these are incomplete, "
-            + $"damaged or unreadable: {names}. " + (away is not null
-                ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
-                : "Restore the other files with --files, or combine the disks of several holders with --from"));
+        var path = Path.Combine(Root, file.Path);
+        try
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var target = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            RandomAccess.Write(target, bytes, (piece - file.FirstPiece) * _metainfo.PieceLength);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw staging.CreateWriteError(path, e.Message, DiskErrorClassifier.IsNoSpace(e));
+        }
     }
 }

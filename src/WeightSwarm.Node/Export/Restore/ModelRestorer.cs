@@ -2,11 +2,11 @@ using System.Threading.RateLimiting;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Linux;
@@ -20,7 +20,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Progress of a restore.</summary>
-/// <param name="Phase">locating, comparing, checking, fetching, verifying or publishing.</param>
+/// <param name="Phase">locating, comparing, checking, copying, fetching, verifying or publishing.</param>
 /// <param name="Bytes">Bytes done in this phase.</param>
 /// <param name="TotalBytes">Total bytes in this phase.</param>
 /// <param name="Sources">The number of peers that it is fetching from.</param>
@@ -39,7 +39,7 @@ internal sealed record RestoreJob(
 /// <summary>The result of a restore.</summary>
 /// <param name="Files">The number of verified files in the folder.</param>
 /// <param name="Bytes">Their total size.</param>
-/// <param name="FetchedBytes">Payload received in this run, including discarded data.</param>
+/// <param name="FetchedBytes">Payload received from peers and origins in this run, including discarded data.</param>
 /// <param name="Kept">The number of files that were already present and intact.</param>
 /// <param name="Created">Relative paths of the files that this run created.</param>
 internal sealed record RestoreOutcome(
@@ -50,19 +50,20 @@ internal sealed record RestoreOutcome(
 }
 
 /// <summary>
-/// Restores a model as plain files. A separate BitTorrent engine downloads into a staging folder inside the target,
-/// treating this node like any other peer, so local replicas are never touched. Every file is then re-read and checked
-/// against its SHA-256 before it is moved to its final name. The staging folder is kept after a failure so that the
-/// next attempt resumes. Intact files already in the target are kept.
+/// Restores a model as plain files. The pieces that this node has are copied into a staging folder inside the target,
+/// and a separate BitTorrent engine downloads the rest, so local replicas are never modified. Every file is then
+/// re-read and checked against its SHA-256 before it is moved to its final name. The staging folder is kept after a
+/// failure so that the next attempt resumes. Intact files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
-    BandwidthLimiter bandwidth,
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
     AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
     HolderConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
-    ReplicaTable table, WorkPauseGate gate, IHostApplicationLifetime lifetime)
+    ReplicaTable table, IHostApplicationLifetime lifetime)
 {
+    private const int MaxListedFiles = 5;
+
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
     // Each download has its own engine, and the descriptors for those belong to the process.
@@ -213,25 +214,18 @@ internal sealed class ModelRestorer(
     {
         if (selection.Bytes == 0) return 0;
         var entry = selection.Content.Entry;
-        var isHeld = table.FindShared(entry)?.Held.Count == entry.Slices;
-        // A paused engine serves nobody, not even this restore.
-        var isLocalOnly = gate.IsPaused && isHeld
-            || await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is null, cancellation);
-        // A transfer between this daemon's engines would count towards the monthly cap, as upload and as download.
-        if (isLocalOnly || isHeld && (await bandwidth.CountTrafficAsync(cancellation)).CapBytes > 0)
-        {
-            var copier = new LocalRestoreCopier(store, ledger) { KeepsStaging = !isLocalOnly };
-            try
-            {
-                await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
-                return 0;
-            }
-            catch (ControlException) when (!isLocalOnly)
-            {
-                // The local copy is damaged, so other nodes must supply the rest.
-            }
-        }
         var timeout = await GetTimeoutAsync(cancellation);
+        var isCatalogued = await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is not null, cancellation);
+        var wasEmpty = staging.GetAllocatedBytes() == 0;
+        var local = await CopyLocalAsync();
+        if (local.Incomplete.Count == 0) return 0;
+        if (!isCatalogued)
+        {
+            if (wasEmpty) staging.Delete();
+            throw CreateLocalOnlyError(entry, local.Incomplete);
+        }
+        if (staging.GetAllocatedBytes() > 0) staging.SaveVerified(local.Staged);
+
         using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
@@ -241,34 +235,73 @@ internal sealed class ModelRestorer(
             Origin = swarmOnly ? null : origin,
             IsPrivate = await inbox.IsPrivateAsync(cancellation),
         };
-        if (await fetch.RunAsync((key, token) => GetSourcesAsync(selection, own, key, token), timeout, cancellation))
+        if (await fetch.RunAsync(
+            (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, own, key, token), timeout, cancellation))
             return fetch.FetchedBytes;
-        throw await CreateStallErrorAsync(entry, staging.Folder, timeout, fetch, cancellation);
+        // This node may have fetched the rest for itself, or got a disk back, in the meantime.
+        var last = await CopyLocalAsync();
+        if (last.Incomplete.Count == 0) return fetch.FetchedBytes;
+        throw await CreateStallErrorAsync(
+            entry, staging.Folder, timeout, DescribeStall(fetch, local.FoundDamage || last.FoundDamage), cancellation);
+
+        async Task<LocalCopyResult> CopyLocalAsync()
+        {
+            var folders = await FindLocalFoldersAsync(selection.Content, timeout, cancellation);
+            // If no peer can supply a piece, even unrecorded data is worth reading.
+            var replica = isCatalogued ? table.Models.GetValueOrDefault(entry.ModelId) : null;
+            var source = new LocalPieceReader(selection.Content, folders, replica, timeout);
+            return await new LocalRestoreCopier(source, selection, staging, report).CopyAsync(cancellation);
+        }
+    }
+
+    private async Task<List<PieceSourceFolder>> FindLocalFoldersAsync(
+        ValidatedModelMetadata content, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Task.Run(() => LocalPieceReader.FindFolders(content, store, ledger), cancellation)
+                .WaitAsync(timeout, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            // A disk hangs, and the ledger has not noticed yet.
+            return [];
+        }
     }
 
     private ITorrentEngine CreateEngine() => engines.Create(TorrentEngineHost.CreateTemporaryOptions(options));
 
-    /// <summary>Connects to the holders. Returns this daemon, which serves its own data, as another source.</summary>
-    private async Task<RestoreDownloadSources> GetSourcesAsync(
-        RestoreFileSelection selection, ITorrentEngine fetcher, string key, CancellationToken cancellation)
+    /// <inheritdoc cref="RestoreSourceConnector"/>
+    private async Task<bool> ConnectAsync(
+        Hash256 model, SliceSet wanted, ITorrentEngine fetcher, string key, CancellationToken cancellation)
     {
-        var model = selection.Content.Entry.ModelId;
-        await holders.ConnectAsync(fetcher, key, model, [.. selection.GetSlices()], cancellation);
-        var (underReplicated, held) = await inbox.QueryAsync(core => (
-            ModelSourcePeerFinder.GetScarceSlices(core, model),
-            core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
-        return new RestoreDownloadSources(
-            [new IPEndPoint(options.LocalAddress, engine.Engine.ListenPort)],
-            selection.GetSlices().Any(slice => underReplicated.Contains(slice) && !held.Contains(slice)));
+        await holders.ConnectAsync(fetcher, key, model, [.. wanted.Slices], cancellation);
+        var scarce = await inbox.QueryAsync(core => ModelSourcePeerFinder.GetScarceSlices(core, model), cancellation);
+        return wanted.Slices.Any(scarce.Contains);
+    }
+
+    private ControlException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFile> files)
+    {
+        var names = string.Join(", ", files.Take(MaxListedFiles).Select(file => file.Path))
+            + (files.Count > MaxListedFiles ? $" and {files.Count - MaxListedFiles} more" : "");
+        var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
+            .Select(ledger.GetStatus)
+            .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
+        return new ControlException(
+            ControlExit.Incomplete, "incomplete",
+            $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
+            $"damaged or unreadable: {names}. " + (away is not null
+                ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
+                : "Restore the other files with --files, or combine the disks of several holders with --from"));
     }
 
     private async Task<ControlException> CreateStallErrorAsync(
-        Entry entry, string staging, TimeSpan timeout, RestoreDownloader fetch, CancellationToken cancellation)
+        Entry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
     {
         var missing = await inbox.QueryAsync(
             core => ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
-            ? $"every part has an online holder, but {DescribeStall(fetch)}"
+            ? $"every part has an online holder, but {stall}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
@@ -279,8 +312,10 @@ internal sealed class ModelRestorer(
             $"partial download is kept in {staging}; run the same command again to resume");
     }
 
-    private static string DescribeStall(RestoreDownloader fetch) => fetch switch
+    private static string DescribeStall(RestoreDownloader fetch, bool isOwnCopyDamaged) => fetch switch
     {
+        _ when isOwnCopyDamaged =>
+            "this node's copy is damaged or unreadable: find and repair the damage with `weightswarm verify`",
         { ReceivedCorruptPiece: true } =>
             "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
         { Peers: 0 } => "no holder can be reached, directly or through a relay: see `weightswarm doctor`",

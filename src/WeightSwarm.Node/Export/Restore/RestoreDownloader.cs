@@ -6,13 +6,10 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// The BitTorrent peers from which a restore can download. <c>NeedsOrigin</c> is set if so few online nodes store some
-/// model slices that the model's original URL should be used too.
+/// Connects the torrent with the given key in the restore's engine to its current holders. Returns whether so few
+/// online nodes store some wanted slice that the model's original URL should be used too.
 /// </summary>
-internal sealed record RestoreDownloadSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
-
-/// <summary>Finds the current sources for the torrent with the given key in the restore's engine.</summary>
-internal delegate Task<RestoreDownloadSources> RestoreSourceFinder(string key, CancellationToken cancellation);
+internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 
 /// <summary>
 /// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
@@ -53,7 +50,7 @@ internal sealed class RestoreDownloader(
     /// </summary>
     /// <exception cref="ControlException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
-        RestoreSourceFinder sources, TimeSpan timeout,
+        RestoreSourceConnector sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
@@ -65,7 +62,7 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RunRoundAsync(
-        TorrentPoller poller, RestoreSourceFinder sources, TimeSpan timeout,
+        TorrentPoller poller, RestoreSourceConnector sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         _isChecked = false;
@@ -90,7 +87,7 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task<RoundEnd> PollUntilDoneAsync(
-        TorrentPoller poller, RestoreSourceFinder sources, StallDetector stall,
+        TorrentPoller poller, RestoreSourceConnector sources, StallDetector stall,
         CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
@@ -114,14 +111,13 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task ConnectAsync(
-        RestoreSourceFinder sources, CancellationToken cancellation)
+        RestoreSourceConnector sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
         _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
-        var now = await sources(_key, cancellation);
-        foreach (var peer in now.Peers) await engine.ConnectPeerAsync(_key, peer, cancellation);
+        var needsOrigin = await sources(_key, cancellation);
         if (Origin is not null)
-            await Origin.UpdateAsync(_key, selection.Content, _isChecked && now.NeedsOrigin, cancellation);
+            await Origin.UpdateAsync(_key, selection.Content, _isChecked && needsOrigin, cancellation);
     }
 
     /// <summary>
@@ -166,20 +162,8 @@ internal sealed class RestoreDownloader(
         }
     }
 
-    private ControlException CreateError(TorrentFileError error)
-    {
-        var (model, path) = (selection.Content.Entry.Model, error.File.Length > 0 ? error.File : "a file");
-        var description = $"{model}: cannot write {path}: {error.Message}";
-        return error.NoSpace
-            ? new ControlException(
-                ControlExit.NoSpace, "no-space",
-                $"{description}; free some space and run the same command again: the partial download is kept in " +
-                $"{staging.Folder}")
-            : new ControlException(
-                ControlExit.Failure, "disk",
-                $"{description}; check the volume and run the same command again: the partial download is kept in " +
-                $"{staging.Folder}");
-    }
+    private ControlException CreateError(TorrentFileError error) =>
+        staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);
 
     /// <summary>Detects that no data has arrived for too long.</summary>
     private sealed class StallDetector(Clock clock, TimeSpan timeout)

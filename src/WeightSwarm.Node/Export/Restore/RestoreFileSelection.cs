@@ -33,11 +33,6 @@ internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, Immu
     public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
-    /// <summary>Returns the model slices that overlap the selected files, ascending.</summary>
-    public IEnumerable<int> GetSlices() => Indexes.Select(i => Content.Metainfo.Files[i])
-        .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
-        .Select(Content.Entry.GetSliceIndex).Distinct();
-
     /// <summary>Returns each piece's download priority: 1 if it belongs to a selected file, otherwise 0.</summary>
     public byte[] GetPriorities()
     {

@@ -113,6 +113,12 @@ internal sealed class RestoreStagingFolder : IDisposable
         AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Compute(body).ToArray()], Mode0640, replace: true);
     }
 
+    /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
+    public ControlException CreateWriteError(string path, string cause, bool isNoSpace) => new(
+        isNoSpace ? ControlExit.NoSpace : ControlExit.Failure, isNoSpace ? "no-space" : "disk",
+        $"{_entry.Model}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
+        $"run the same command again: the partial download is kept in {Folder}");
+
     /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
     public void ForgetVerified() => File.Delete(PiecesPath);
 

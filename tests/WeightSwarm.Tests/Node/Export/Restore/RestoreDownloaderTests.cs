@@ -37,8 +37,12 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             engine, RestoreFileSelection.Create(_content, []), staging, new Clock(TimeProvider.System), _ => { });
 
         var running = fetch.RunAsync(
-            (_, _) => Task.FromResult(new RestoreDownloadSources([holder.Address], NeedsOrigin: false)), _timeout,
-            default);
+            async (key, cancellation) =>
+            {
+                await engine.ConnectPeerAsync(key, holder.Address, cancellation);
+                return false;
+            },
+            _timeout, default);
         await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
         WriteFirstByte(held, original);
 

@@ -1,0 +1,83 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// Reads a model's pieces from this node's own folders, each from the first folder in which its hash matches. A folder
+/// whose disk does not respond within <paramref name="timeout"/> is not read again. Not thread-safe.
+/// </summary>
+/// <param name="content">The model.</param>
+/// <param name="folders">The folders that may contain its pieces.</param>
+/// <param name="replica">The loaded replica, which says where each slice is; null to search every folder.</param>
+/// <param name="timeout">The time allowed for reading one piece.</param>
+internal sealed class LocalPieceReader(
+    ValidatedModelMetadata content, List<PieceSourceFolder> folders, LocalReplica? replica, TimeSpan timeout)
+{
+    private byte[]? _buffer;
+
+    /// <summary>Lists the folders, on available disks, in which this node has or had any of a model.</summary>
+    public static List<PieceSourceFolder> FindFolders(
+        ValidatedModelMetadata content, NodeStore store, DonationLedger ledger)
+    {
+        List<PieceSourceFolder> found = [];
+        foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
+            found.Add(new PieceSourceFolder(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo)));
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+            .Select(d => d.Donation))
+        {
+            var folder = DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
+            try
+            {
+                if (Directory.Exists(folder))
+                    found.Add(new PieceSourceFolder(
+                        Path.Combine(folder, content.Metainfo.Name),
+                        ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation.Id), folder)));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Other folders or peers may have the pieces of an unreadable folder.
+            }
+        }
+        return found;
+    }
+
+    /// <summary>Whether the piece is in a slice that this node advertises.</summary>
+    public bool IsHeld(int piece) => replica?[replica.Entry.GetSliceIndex(piece)] == SliceState.Held;
+
+    /// <summary>Returns a piece's bytes, valid until the next call; empty if no folder has them intact.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(int piece, CancellationToken cancellation)
+    {
+        foreach (var folder in GetCandidates(piece))
+        {
+            _buffer ??= new byte[content.Metainfo.PieceLength];
+            var bytes = _buffer.AsMemory(0, (int)content.Metainfo.GetPieceBytes(piece));
+            try
+            {
+                if (await Task.Run(() => folder.TryRead(content.Metainfo, piece, bytes.Span), cancellation)
+                    .WaitAsync(timeout, cancellation))
+                    return bytes;
+            }
+            catch (TimeoutException)
+            {
+                folders.Remove(folder);
+                // The abandoned read may still write to the buffer.
+                _buffer = null;
+            }
+        }
+        return default;
+    }
+
+    // The slices that a donation lacks are holes in sparse files. A donor of one slice of a 700 GB model must not read
+    // and hash all of those zeros.
+    private List<PieceSourceFolder> GetCandidates(int piece)
+    {
+        if (replica is null or { InPlace: true }) return [.. folders];
+        var slice = replica.Entry.GetSliceIndex(piece);
+        if (replica[slice] is SliceState.Missing or SliceState.Fetching && !replica.Pieces.Has(piece)) return [];
+        var root = replica.GetRoot(replica.GetFolder(slice));
+        return [.. folders.OrderByDescending(folder => folder.Root == root)];
+    }
+}
