@@ -43,8 +43,9 @@ internal static class RepositoryFiles
 
     private static IEnumerable<string> Walk(DirectoryInfo folder)
     {
+        // In a linked worktree, .git is a file.
         foreach (var file in folder.EnumerateFiles())
-            if (file.LinkTarget is null) yield return Path.GetRelativePath(Root, file.FullName);
+            if (file is { LinkTarget: null, Name: not ".git" }) yield return Path.GetRelativePath(Root, file.FullName);
         foreach (var child in folder.EnumerateDirectories())
         {
             if (child.LinkTarget is not null || _ignored.Value.Contains(child.Name)) continue;
