@@ -121,6 +121,7 @@ internal sealed class SliceFetchScheduler(
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
         var waits = _timings.GetAcquireDelays(deficit.Urgency);
+        if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
@@ -147,6 +148,13 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates));
         return TakeIfAllowed(deficit, slot, key);
     }
+
+    /// <summary>
+    /// Whether the model is so new that every holder it ever had counts as recent. Its deficit is then not caused by an
+    /// absence, and needs no confirmation.
+    /// </summary>
+    private bool IsFirstCopying(ReplicaDeficit deficit) => deficit is { IsAddition: true, Urgency: < RepairUrgency.U3 }
+        && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;
 
     /// <summary>
     /// Returns how many extra turns this node waits for nodes in locations with fewer replicas. It counts turns rather
