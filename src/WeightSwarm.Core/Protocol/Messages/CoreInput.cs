@@ -131,6 +131,12 @@ public abstract record CoreInput
     /// </summary>
     public sealed record StartupLoadCompleted : CoreInput;
 
+    /// <summary>
+    /// Whether the host has yet to search its folders for replicas that its database does not list. While it has, the
+    /// node fetches nothing before the end of its quiet period.
+    /// </summary>
+    public sealed record FolderSearchChanged(bool IsPending) : CoreInput;
+
     /// <summary>A model's stored slices that are on an unavailable volume; empty once the volume is back.</summary>
     public sealed record SlicesAway(Hash256 Model, SliceSet Slices) : CoreInput;
 
