@@ -11,6 +11,9 @@ internal sealed class NodeRecordPublisher(
     GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints,
     OwnCatalogueShardSubscriptions subscriptions, ClonedNodeDetector clones)
 {
+    // Peers accept a burst of 16 node records, and the rest is left for restarts.
+    private const int EarlyRecords = 3;
+
     private NodeSelfDescription? _self;
     private long _freeBytes, _donatedBytes;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
@@ -20,6 +23,8 @@ internal sealed class NodeRecordPublisher(
     private V1.Node? _published;
     private Hash256 _publishedId;
     private long _publishedMs = long.MinValue;
+    // When the records published so far would have gone out at one per gap, plus one gap.
+    private long _pacedUntilMs = long.MinValue;
     private bool _mustRefute;
     private long _latestStartMs = long.MaxValue;
 
@@ -51,20 +56,28 @@ internal sealed class NodeRecordPublisher(
     {
         if (_self is null) return;
         var body = GetBody(_self);
-        var age = now.MonotonicMs - _publishedMs;
-        if (_published is not null && (!_mustRefute && body.Equals(_published) || age < clones.RefuteGapMs)) return;
+        if (now.MonotonicMs < GetNextDueMs()) return;
+        _pacedUntilMs = Math.Max(_pacedUntilMs, now.MonotonicMs) + records.Timings.HoldingGapMs;
         _mustRefute = false;
         (_published, _publishedMs) = (body, now.MonotonicMs);
         _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Timings.LeaseTtlMs).Id;
     }
 
-    /// <summary>Returns the time (monotonic) at which the node record is next due.</summary>
+    /// <summary>
+    /// Returns the time (monotonic) at which the node record is next due. Changes are batched, except a few of the
+    /// addresses or the donation: a node that has just joined cannot be dialled or planned for until those are known.
+    /// </summary>
     public long GetNextDueMs()
     {
         if (_self is null) return long.MaxValue;
         if (_published is null) return long.MinValue;
-        var isSettled = !_mustRefute && GetBody(_self).Equals(_published);
-        return isSettled ? long.MaxValue : _publishedMs + clones.RefuteGapMs;
+        var body = GetBody(_self);
+        if (!_mustRefute && body.Equals(_published)) return long.MaxValue;
+        var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
+        var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints);
+        // The gap is longer while another node uses this node's key, and then has no exceptions.
+        return isUrgent && gapMs == records.Timings.HoldingGapMs
+            ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;
     }
 
     /// <summary>
