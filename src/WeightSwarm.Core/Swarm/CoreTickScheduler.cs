@@ -106,7 +106,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Buckets.NextDueMs);
         due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Trust.IsRecovering(now), now));
-        if (parts.Releases.IsBusy) return now.MonotonicMs;
+        if (parts.Releases.IsBusy || parts.FetchGate.IsWaitingForPeers(now)) return now.MonotonicMs;
         due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
         due = Math.Min(due, parts.Progress.NextDueMs);
         if (!isQuiet) due = Math.Min(due, audits.NextDueMs);

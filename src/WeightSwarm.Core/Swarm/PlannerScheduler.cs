@@ -3,6 +3,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 
@@ -10,7 +11,8 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// Decides when to run the planner and the logic that deletes replicas. A plan depends only on the network view, the
-/// local state and the time, so it is not recomputed until one of them could change it.
+/// local state and the time, so it is not recomputed until one of them could change it. Besides the regular
+/// passes, an event that lets this node start a fetch causes one as soon as <see cref="PlannerPassCost"/> allows.
 /// </summary>
 internal sealed class PlannerScheduler(SwarmComponents parts)
 {
@@ -19,9 +21,13 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
     private long? _seenMs;
 
     // The inputs of the latest plan.
-    private bool _ownChanged = true, _wasQuiet, _wasDegraded;
+    private bool _ownChanged = true, _wasQuiet, _wasDegraded, _couldFetch;
+    private SwarmView? _plannedView;
     private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
     private long _livenessSeen = -1;
+
+    private bool _hasNewSource;
+    private long _earliestPassMs = long.MinValue;
 
     public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
 
@@ -34,6 +40,14 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.ModelsWanted
         or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
 
+    /// <summary>Notes a peer's record that may bring a new model, or the first holder of one of its slices.</summary>
+    public void OnRecord(Record record)
+    {
+        if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;
+        _hasNewSource = _plannedView?.Find(RecordBodyCodec.GetModel(record)) is { } model
+            ? record.Kind == RecordKind.Holding && LacksHolder(model) : record.Kind == RecordKind.Entry;
+    }
+
     /// <summary>
     /// Runs the planner if a pass is due and could give a different plan, and advances pending replica deletions.
     /// </summary>
@@ -43,7 +57,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         // Liveness verdicts depend on which nodes this node monitors.
         parts.Watch.SyncMembership();
         _livenessSeen = parts.Liveness.Version;
-        var isDue = parts.Replication.IsPlanDue(now) && MayDiffer(now);
+        var isDue = now.MonotonicMs >= GetPassDueMs(now) && MayDiffer(now);
         if (isDue) Plan(parts.View.Get(), now);
         if (isDue || parts.Releases.IsBusy) UpdateReleases(parts.View.Get(), isDue, now);
         return isDue;
@@ -51,7 +65,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
 
     /// <summary>Returns the monotonic time at which the replication planner is next due to run.</summary>
     public long GetNextDueMs(Instant now) =>
-        Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
+        Math.Max(GetPassDueMs(now), MayDiffer(now) ? long.MinValue : _validUntilMs);
 
     /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
     public ReplicaDeletionConditions GetReleaseConditions(Instant now)
@@ -73,21 +87,33 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
             Neighbours: parts.Gossip.Peers.Count(p => p.Active));
     }
 
+    private static bool LacksHolder(ModelReplicationSnapshot model) =>
+        !model.Holders.Any(holder => holder.Verified.Count == model.Entry.Slices)
+        && Enumerable.Range(0, model.Entry.Slices).Any(slice => !model.Holders.Any(h => h.Verified.Contains(slice)));
+
+    private long GetPassDueMs(Instant now)
+    {
+        var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
+            || _wasDegraded && !parts.Trust.IsDegraded(now);
+        return mayStartFetch && parts.FetchGate.IsOpen(now)
+            ? Math.Min(_earliestPassMs, parts.Replication.PlanDueMs) : parts.Replication.PlanDueMs;
+    }
+
     private bool MayDiffer(Instant now) =>
         _ownChanged || parts.Replication.IsCloned != parts.Clones.IsCloned(now) ||
         _version != parts.Views.Version || _plannedLiveness != _livenessSeen ||
         _wasQuiet != parts.Trust.IsRecovering(now) || _wasDegraded != parts.Trust.IsDegraded(now) ||
-        now.MonotonicMs >= _validUntilMs;
+        _couldFetch != parts.FetchGate.IsOpen(now) || now.MonotonicMs >= _validUntilMs;
 
     private void Plan(SwarmView view, Instant now)
     {
         UpdateBreaker(view, now);
         parts.Replication.IsCloned = parts.Clones.IsCloned(now);
-        // Stay quiet until startup recovery has searched every folder, or slices already on disk would be fetched
-        // again.
         (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Trust.IsRecovering(now), parts.Trust.IsDegraded(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
-        parts.Replication.RunPlanner(view, _wasQuiet, now);
+        (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
+        parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
+        _earliestPassMs = now.MonotonicMs + PlannerPassCost.GetMinGapMs(view, parts.Replication.Plan);
         parts.Progress.SetClaimsToCheck(parts.Replication.Plan.ClaimChecks, now);
     }
 

@@ -43,6 +43,7 @@ internal sealed class SwarmComponents
             TrustsPeers = dependencies.TrustsPeers,
             Buckets = new CatalogueShardSubscriberTracker(subscriptions, Views),
         });
+        FetchGate = new StartupFetchGate(Records, Gossip, Clocks, Trust, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Outbox, Time);
 
@@ -84,6 +85,7 @@ internal sealed class SwarmComponents
     /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockMonitor Clocks { get; } = new();
     public LocalNodeHealthMonitor Trust { get; }
+    public StartupFetchGate FetchGate { get; }
     public ClonedNodeDetector Clones { get; }
 
     /// <summary>Peer streams and their traffic.</summary>

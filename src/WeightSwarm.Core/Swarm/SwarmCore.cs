@@ -77,6 +77,7 @@ public sealed class SwarmCore
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
             case CoreInput.AuditsRestored kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Trust.HasRecovered = true; break;
+            case CoreInput.FolderSearchChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
 
             case CoreInput.Publish publish: _parts.Publisher.Publish(publish.Record); break;
             case CoreInput.DescriptionChanged described: ApplyDescription(described.Self, now); break;
@@ -98,10 +99,10 @@ public sealed class SwarmCore
                 replication.SetUnavailableSlices(away.Model, away.Slices, timings, now);
                 break;
             case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
-            case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice); break;
+            case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice, timings, now); break;
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
             case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, timings, now); break;
-            case CoreInput.SliceProgress progress: replication.OnProgress(progress); break;
+            case CoreInput.SliceProgress progress: replication.OnProgress(progress, timings, now); break;
             case CoreInput.FetchFailed failed:
                 replication.OnFetchFailed(failed.Model, failed.Slice, timings, now);
                 break;
@@ -128,6 +129,7 @@ public sealed class SwarmCore
         _parts.Node.Update(now);
         _parts.Replication.Update(_parts.Records.Timings, _parts.Trust.IsRecovering(now), now);
         _parts.Leases.Update(now);
+        _parts.FetchGate.Update(now);
         var planned = _plan.Update(now);
         _audits.Update(planned, now);
     }
@@ -146,6 +148,8 @@ public sealed class SwarmCore
     private void OnNewRecord(NewlyAcceptedRecord received, Instant now)
     {
         _wake.OnRecord(received.Record);
+        _plan.OnRecord(received.Record);
+        _parts.FetchGate.OnRecord(received.Record, now);
         if (_intake.Apply(received, now)) _parts.Republish();
     }
 
@@ -314,6 +318,9 @@ public sealed class SwarmCore
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
+    /// <summary>Whether this node has just started, knows the catalogue, and waits for a folder search.</summary>
+    public bool AwaitsFolderSearch =>
+        _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Trust.IsQuiet(Now);
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>

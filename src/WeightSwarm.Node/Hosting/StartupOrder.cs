@@ -60,6 +60,7 @@ internal static class StartupOrder
             .AddHosted<DhtAnnounceLoop>()
             .AddHosted<InPlaceFileMonitor>()
             .AddHosted<UnrecordedReplicaFinder>()
+            .AddHosted<StartupFolderSearch>()
             .AddHosted<CatalogueEntryRebuilder>()
             .AddHosted<GitCommitProofPrefetcher>()
             .AddHosted<RecoveryMetadataImportLoop>()

@@ -21,6 +21,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly ReplicationPlanner _planner = new();
+    private readonly FetchThroughputMeter _throughput = new();
+    private readonly OwnClaimRateLimiter _claimRate = new();
+    // Models of which a planned fetch has finished since the last planner pass.
+    private readonly SortedSet<Hash256> _advanced = [];
     private CoreInput.CapacityChanged _space = new(0, 0, 0);
     private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
@@ -51,9 +55,14 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
     {
         public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
+
+        public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
     public Plan Plan { get; private set; } = Plan.Empty;
+
+    /// <summary>Whether this node has become able to take on more fetches since the last planner pass.</summary>
+    public bool HasNewCapacity { get; private set; }
 
     public bool CircuitBreakerOpen { get; set; }
 
@@ -80,7 +89,11 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
         .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model));
 
-    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) => _space = space;
+    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
+    {
+        HasNewCapacity |= space.DonatedBytes > _space.DonatedBytes || _space.IsPaused && !space.IsPaused;
+        _space = space;
+    }
 
     public void AddHeldSlices(Hash256 model, SliceSet slices, bool inPlace)
     {
@@ -158,8 +171,17 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
     }
 
-    public void OnSliceVerified(Hash256 model, int slice) =>
+    public void OnSliceVerified(Hash256 model, int slice, Timings timings, Instant now)
+    {
+        if (_fetching.TryGetValue((model, slice), out var fetch))
+        {
+            AdvanceMeter(timings, now);
+            _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
+            _advanced.Add(model);
+            HasNewCapacity |= _claimRate.AllowsBatch(timings, now);
+        }
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
+    }
 
     /// <summary>Immediately publishes that this node no longer has a lost model slice.</summary>
     public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
@@ -183,25 +205,27 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         PublishHolding(model, GetOrAddHeld(model), timings, now);
     }
 
-    public void OnProgress(CoreInput.SliceProgress progress)
+    public void OnProgress(CoreInput.SliceProgress progress, Timings timings, Instant now)
     {
         _idleUntilMs = long.MinValue;
-        if (_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch))
-            _fetching[(progress.Model, progress.Slice)] =
-                fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
+        if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
+        var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
+        _fetching[(progress.Model, progress.Slice)] = updated;
+        AdvanceMeter(timings, now);
+        _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
     }
 
+    /// <summary>Ends a fetch. The retry waits for a regular pass, so that a lasting fault causes no loop.</summary>
     public void OnFetchFailed(Hash256 model, int slice, Timings timings, Instant now)
     {
+        AdvanceMeter(timings, now);
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
     }
 
     /// <summary>Schedules the retraction of a fetch that was announced before the last restart.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
-    public bool IsPlanDue(Instant now) => now.MonotonicMs >= _nextPassMs;
-
-    /// <summary>Time (monotonic) of the next planner pass.</summary>
+    /// <summary>Time (monotonic) of the next regular planner pass.</summary>
     public long PlanDueMs => _nextPassMs;
 
     /// <summary>
@@ -228,13 +252,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>Runs a planner pass, then starts and cancels fetches according to the plan.</summary>
     public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
-        Plan = _planner.Plan(view, GetSituation(quiet), now);
-        _nextPassMs = ReplicationPlanExpiry.GetNextPassMs(view, Plan, now);
+        var timings = view.Policy.Timings;
+        AdvanceMeter(timings, now);
+        var throughput = _claimRate.AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
+        Plan = _planner.Plan(view, GetSituation(quiet) with { Throughput = throughput }, now);
+        (_nextPassMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
         {
-            if (step.Action == ReplicationPlanAction.Take) Start(step, view.Policy.Timings, now);
-            else if (step.Action == ReplicationPlanAction.Cancel) Cancel(step, view.Policy.Timings, now);
+            if (step.Action == ReplicationPlanAction.Take) Start(step, timings, now);
+            else if (step.Action == ReplicationPlanAction.Cancel) Cancel(step, timings, now);
         }
+        // The gap between holdings batches slices. After a model's last fetch there is nothing left to wait for.
+        foreach (var model in _advanced.Except(_fetching.Keys.Select(key => key.Model)))
+            if (_held.TryGetValue(model, out var held) && held.Dirty)
+                PublishHolding(model, held, timings, now);
+        _advanced.Clear();
     }
 
     /// <summary>
@@ -300,6 +332,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         }
         return current;
     }
+
+    private void AdvanceMeter(Timings timings, Instant now) => _throughput.Advance(_fetching.Count > 0, timings, now);
 
     private static bool IsDue(Held held, Timings timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
@@ -372,6 +406,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         publisher.Publish(
             RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
             Math.Min(ttl, timings.LeaseTtlMs));
+        _claimRate.OnPublished(timings, now);
         return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
     }
 

@@ -114,6 +114,7 @@ internal sealed class NetworkMembershipService(
         return inbox.StartCoreAsync(core,
         [
             new CoreInput.DescriptionChanged(BuildDescription()),
+            new CoreInput.FolderSearchChanged(IsPending: true),
             new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
             new CoreInput.AuditsRestored(store.Audits.Load()),
             new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Replicas.Repair;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// For <c>verify</c>: compares the database with the disks now instead of at the next interval, and waits until the
-/// data that this finds has been verified and recorded.
+/// Compares the database with the disks now instead of at the next interval, and waits until the data that this finds
+/// has been verified and recorded.
 /// </summary>
 internal sealed class DiskInspector(
     ReplicaWorkQueue queue, ReplicaTable table, NodeStore store, DonationLedger ledger, ReplicaStatePoller poller,
@@ -23,6 +23,18 @@ internal sealed class DiskInspector(
         foreach (var status in ledger.GetStatus()) await ledger.RecountAsync(status.Donation.Id, cancellation);
         await finder.SearchAsync(cancellation);
         await queue.InvokeAsync(stopping => StartAsync(only, stopping)).WaitAsync(cancellation);
+        await WaitForScansAsync(only, cancellation);
+    }
+
+    /// <summary>Looks for model folders that the database lacks, and waits for all pending scans.</summary>
+    public async Task FindUnrecordedAsync(CancellationToken cancellation)
+    {
+        await finder.SearchAsync(cancellation);
+        await WaitForScansAsync(only: null, cancellation);
+    }
+
+    private async Task WaitForScansAsync(Hash256? only, CancellationToken cancellation)
+    {
         while (await queue.InvokeAsync(stopping => Task.FromResult(ContinueScans(only, stopping)))
             .WaitAsync(cancellation))
             await Task.Delay(_pollInterval, clock.Time, cancellation);

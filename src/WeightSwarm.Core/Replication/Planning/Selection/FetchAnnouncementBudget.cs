@@ -4,15 +4,19 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// Limits the model slices that a node has announced it will fetch but has not fetched yet. Other nodes leave such
-/// slices alone, so a node announces only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1)
-/// nominal slices (1 GiB, or the policy's slice size if larger). It is applied in bytes, so that small slices are not
-/// slow: up to four times as many fit. The first fetch is always allowed, whatever its size. While the mass-outage
+/// slices alone, so a node announces only what it can fetch soon. <para> The limit is what the node fetches in one
+/// planning interval at its measured throughput, but at least min(4, free space / 100 GiB + 1) nominal slices (1 GiB,
+/// or the policy's slice size if larger). It is applied in bytes, so that small slices are not slow: at least 16 fit,
+/// and at most <see cref="MaxClaims"/>. The first fetch is always allowed, whatever its size. While the mass-outage
 /// circuit breaker is open, the limit is one nominal slice. </para> <para> Repairs of a last replica (urgency U0) have
 /// a separate limit, which the breaker does not reduce, so that nothing delays them. Without it, when 30 % of 2,000
 /// simulated nodes failed, the slowest such repair waited half an hour behind less urgent ones. </para>
 /// </summary>
 internal sealed class FetchAnnouncementBudget
 {
+    /// <summary>The most fetches that throughput can justify. Each may be a torrent with its own peers.</summary>
+    public const int MaxClaims = 64;
+
     private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
     private const int SmallClaimsPerClaim = 4;
 
@@ -23,9 +27,10 @@ internal sealed class FetchAnnouncementBudget
     {
         var byFreeSpace = Math.Max(0, own.FreeBytes) / FreeBytesPerClaim + 1;
         var slots = (int)Math.Clamp(Math.Min(own.ClaimLimit, byFreeSpace), 0, 1 << 10);
-        _lastCopyBytesLimit = slots * Math.Max(NominalSlice, policy.SliceBytes);
+        _lastCopyBytesLimit = Math.Max(slots * Math.Max(NominalSlice, policy.SliceBytes), own.Throughput.Bytes);
         BytesLimit = own.CircuitBreakerOpen ? Math.Max(NominalSlice, policy.SliceBytes) : _lastCopyBytesLimit;
-        ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
+        ClaimsLimit = slots == 0 ? 0 : Math.Max(
+            Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim, Math.Min(own.Throughput.Slices, MaxClaims));
     }
 
     /// <summary>Maximum total size of unfinished announced fetches. A single model slice may exceed it.</summary>

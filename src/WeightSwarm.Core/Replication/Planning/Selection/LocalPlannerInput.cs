@@ -3,6 +3,9 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
+/// <summary>The bytes and model slices that a node fetches in one planning interval; 0 if not measured.</summary>
+internal readonly record struct FetchThroughput(long Bytes, int Slices);
+
 internal sealed record LocalPlannerInput
 {
     /// <summary>
@@ -21,7 +24,7 @@ internal sealed record LocalPlannerInput
     /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new model slices are fetched.
     /// </summary>
     public int Health { get; init; }
-    /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
+    /// <summary>Whether the node has just started and does not yet know what it and its peers hold.</summary>
     public bool InStartupQuiet { get; init; }
     /// <summary>
     /// Whether the circuit breaker is open after a mass outage or loss of neighbours. If so, only the two most urgent
@@ -38,8 +41,10 @@ internal sealed record LocalPlannerInput
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of 1 GiB model slices that this node may announce it is fetching at once. The planner also caps
-    /// the number at free space / 100 GiB + 1. Smaller slices count by size, so up to four times as many are allowed.
+    /// Maximum number of 1 GiB model slices that this node may announce it is fetching at once, unless its
+    /// <see cref="Throughput"/> allows more. The planner also caps the number at free space / 100 GiB + 1. Smaller
+    /// slices count by size, so up to four times as many are allowed.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
+    public FetchThroughput Throughput { get; init; }
 }

@@ -56,6 +56,21 @@ public sealed class FetchAnnouncementBudgetTests
         Assert.False(budget.TryOpen(GiB, RepairUrgency.U1));
     }
 
+    [Theory]
+    [InlineData(7, 7, false, GiB, 7)]
+    [InlineData(7, 7, true, GiB, 1)]
+    [InlineData(0, 0, false, GiB, 1)]
+    [InlineData(1, 40, false, GiB / 1000, 40)]
+    [InlineData(1, 900, false, GiB / 1000, 64)]
+    public void TryOpen_MeasuredThroughput_RaisesTheLimit(
+        int gibPerMinute, int slicesPerMinute, bool breakerOpen, long sliceBytes, int expected)
+    {
+        var throughput = new FetchThroughput(gibPerMinute * GiB, slicesPerMinute);
+        var own = CreateSituation(10, breakerOpen) with { Throughput = throughput };
+
+        Assert.Equal(expected, CountOpened(new FetchAnnouncementBudget(_policy, own), RepairUrgency.U1, sliceBytes));
+    }
+
     [Fact]
     public void TryOpen_ZeroClaimLimit_OpensNothing()
     {

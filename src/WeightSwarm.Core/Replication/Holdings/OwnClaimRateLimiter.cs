@@ -1,0 +1,31 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>
+/// Tracks this node's claims against the rate limit that its peers apply to each author. Peers drop the records beyond
+/// that limit and penalise their author, which a fast node with thousands of small models to fetch would reach.
+/// </summary>
+internal sealed class OwnClaimRateLimiter
+{
+    private TokenBucket _claims;
+    private (Timings? Timings, TokenBucketRate Rate) _limit;
+
+    public void OnPublished(Timings timings, Instant now) => _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
+
+    /// <summary>Whether the largest batch of claims that one planner pass may make is within the limit.</summary>
+    public bool AllowsBatch(Timings timings, Instant now) =>
+        _claims.Has(GetRate(timings), FetchAnnouncementBudget.MaxClaims, now.MonotonicMs);
+
+    private TokenBucketRate GetRate(Timings timings)
+    {
+        if (ReferenceEquals(_limit.Timings, timings)) return _limit.Rate;
+        var peers = GossipRateLimits.Create(timings).WideKind;
+        // The other half is for progress reports, and for claims that peers remember from before a restart.
+        _limit = (timings, peers with { Burst = peers.Burst / 2 });
+        return _limit.Rate;
+    }
+}

@@ -1,0 +1,39 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Searches the folders for unrecorded replicas once a new swarm core knows the catalogue, and then lets it fetch.
+/// After the loss of the database, those replicas can be recognised only from the catalogue, and the planner would
+/// otherwise fetch them again.
+/// </summary>
+internal sealed class StartupFolderSearch(
+    SwarmCoreWorkQueue inbox, DiskInspector disks, Clock clock, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
+        while (await timer.WaitForNextTickAsync(stopping))
+        {
+            if (await inbox.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
+                is not { } waiting) continue;
+            try
+            {
+                await disks.FindUnrecordedAsync(stopping);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or Torrent.TorrentEngineException)
+            {
+                // Retried on the next tick. The core stops waiting when its quiet period ends.
+                continue;
+            }
+            // After a switch of networks, the search must be repeated with the new catalogue.
+            if (await inbox.QueryAsync(core => core == waiting, stopping))
+                inbox.Post(new CoreInput.FolderSearchChanged(IsPending: false));
+        }
+    }
+}
