@@ -1,5 +1,6 @@
 // The session: its life, its settings, its ports and its counters.
 #include "internal.hpp"
+#include "linger.hpp"
 
 #include <libtorrent/alert_types.hpp>
 #include <libtorrent/extensions/ut_metadata.hpp>
@@ -32,6 +33,7 @@ void add_extensions(lt::session& session, bool plain_peers)
 {
     // Magnet links work wherever peers do.
     session.add_extension(&lt::create_ut_metadata_plugin);
+    session.add_extension(&ws::create_linger_plugin);
     if (!plain_peers)
         session.add_extension(&lt::create_ut_pex_plugin);
 }

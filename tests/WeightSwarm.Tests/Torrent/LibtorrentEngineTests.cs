@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -160,6 +161,37 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentTestFactory
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
 
         Assert.Throws<NullReferenceException>(static () => { GetLength(null!); });
+    }
+
+    [Fact]
+    public async Task Fetch_MorePiecesAfterFinishing_NeedsNoNewConnection()
+    {
+        var seeder = await StartSeederAsync();
+        await using var leecher = new EngineProbe(
+            await LibtorrentEngine.CreateAsync(Options with { Settings = ["min_reconnect_time=3600"] }));
+        var key = await leecher.AddAndCheckAsync(Spec("leecher") with { PiecePriorities = Priorities(0) });
+        await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
+        await leecher.WaitForAsync<TorrentFinished>("the first piece");
+        var before = await leecher.Engine.GetPeersAsync(key, default);
+
+        await leecher.Engine.SetPiecePrioritiesAsync(key, Priorities(0, 1), default);
+        await leecher.WaitForPiecesAsync(key, 2);
+
+        Assert.Equal(seeder.Address, Assert.Single(before!).Address);
+    }
+
+    [Fact]
+    public async Task Fetch_Everything_ClosesTheConnection()
+    {
+        var seeder = await StartSeederAsync();
+        var leecher = await StartAsync();
+        var key = await leecher.AddAndCheckAsync(Spec("leecher"));
+        await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
+        await leecher.WaitForAsync<TorrentFinished>("all pieces");
+
+        await Eventually.True(
+            async () => await leecher.Engine.GetPeersAsync(key, default) is [], TimeSpan.FromSeconds(40),
+            () => "two seeds stay connected");
     }
 
     [Fact]
