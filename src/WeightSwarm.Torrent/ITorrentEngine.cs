@@ -36,6 +36,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Connects to a peer for one torrent. Idempotent; a failure shows only in the counters.</summary>
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 
+    /// <summary>
+    /// Makes the dials of the next 30 seconds, for all torrents, try uTP first, which hole punching needs. Matters only
+    /// with <see cref="TorrentEngineOptions.DialsTcp"/>.
+    /// </summary>
+    Task PreferUtpAsync(CancellationToken cancellation);
+
     /// <summary>Returns the peers that are connected or being connected; null if the torrent is unknown.</summary>
     Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation);
 
@@ -142,6 +148,11 @@ public sealed record TorrentEngineOptions
     /// leaves the machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote address.
     /// </summary>
     public required bool UsesInternet { get; init; }
+    /// <summary>
+    /// Whether to dial with TCP only, except after <see cref="ITorrentEngine.PreferUtpAsync"/>. On a fast line,
+    /// libtorrent's uTP reaches a fraction of TCP's rate.
+    /// </summary>
+    public bool DialsTcp { get; init; }
     /// <summary>
     /// Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.
     /// </summary>

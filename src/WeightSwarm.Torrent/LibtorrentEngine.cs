@@ -18,6 +18,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private static readonly TimeSpan _listenTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NativeTorrentSession _session;
+    private readonly OutgoingUtpSwitch _utp;
     private readonly InterfaceBinder? _binder;
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
@@ -30,7 +31,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         _events = Channel.CreateUnbounded<TorrentEvent>(new UnboundedChannelOptions { SingleWriter = true });
-        (_session, _binder) = InterfaceBinder.CreateSession(options);
+        (_session, _utp, _binder) = InterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session);
         _network = new DhtAndPortMappingClient(_session, _replies, options);
@@ -127,8 +128,15 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return RunAsync(() => _torrents.GetRequired(key).Native.Connect(peer), cancellation);
+        return RunAsync(() =>
+        {
+            _utp.Update();
+            _torrents.GetRequired(key).Native.Connect(peer);
+        }, cancellation);
     }
+
+    /// <inheritdoc />
+    public Task PreferUtpAsync(CancellationToken cancellation) => RunAsync(_utp.Request, cancellation);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>

@@ -133,6 +133,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
     public Task<IReadOnlyList<IPEndPoint>> DhtLookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation) => Task.FromResult(_swarm.LookUp(key));
 
+    public Task PreferUtpAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     public Task ListenAgainAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     public Task MapPortAsync(int localPort, CancellationToken cancellation) => Task.CompletedTask;

@@ -269,7 +269,8 @@ internal sealed class ModelRestorer(
         }
     }
 
-    private ITorrentEngine CreateEngine() => engines.Create(TorrentEngineHost.CreateTemporaryOptions(options));
+    private ITorrentEngine CreateEngine() =>
+        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { DialsTcp = true });
 
     /// <inheritdoc cref="RestoreSourceConnector"/>
     private async Task<bool> ConnectAsync(

@@ -13,6 +13,10 @@ internal static class ModelSourcePeerFinder
     public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
         [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 
+    /// <summary>Whether another online node that stores or fetches any of the model cannot be dialled.</summary>
+    public static bool HasSourceBehindNat(SwarmCore? core, Hash256 model) =>
+        GetSourceNodes(core, model).Any(node => PeerAddresses.IsBehindNat(core, node));
+
     /// <summary>
     /// Returns the BitTorrent addresses of online, dialable nodes that store the model, for ordinary torrent clients.
     /// This node comes first, then those that store the most. Ties are broken differently for each model, so that no

@@ -36,6 +36,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
             Engine = factory.Create(CreateOptions(options, options.TorrentPort, share) with
             {
                 AnnounceOnDemand = true,
+                DialsTcp = true,
                 ExternalPort = options.AnnouncedTorrentPort,
                 SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
             });

@@ -41,10 +41,11 @@ internal sealed class HolderConnector(
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {
-        var (addresses, holders, timings) = await inbox.QueryAsync(
+        var (addresses, holders, needsPunch, timings) = await inbox.QueryAsync(
             core => (ModelSourcePeerFinder.GetSourceAddresses(core, model), FindHolders(core, model, wanted),
-                core?.Charter?.Policy.Timings ?? Timings.Real),
+                ModelSourcePeerFinder.HasSourceBehindNat(core, model), core?.Charter?.Policy.Timings ?? Timings.Real),
             cancellation);
+        if (needsPunch) await engine.PreferUtpAsync(cancellation);
         if (options.IsLoopbackOnly || holders.Count == 0)
         {
             foreach (var address in addresses) await engine.ConnectPeerAsync(key, address, cancellation);

@@ -108,7 +108,7 @@ internal sealed class ReplicaLoop(
             CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
         ReplicaWorkQueue.EndDrain end => EndDrain(end),
         ReplicaWorkQueue.CheckInPlace check => inPlace.CheckAsync(check.Key, stopping),
-        ReplicaWorkQueue.PeerCalled called => torrents.ConnectAsync(called.Model, called.Address, stopping),
+        ReplicaWorkQueue.PeerCalled called => DialBackAsync(called, stopping),
         ReplicaWorkQueue.Refresh => update.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
     };
@@ -140,6 +140,13 @@ internal sealed class ReplicaLoop(
     {
         await reconciler.RunAsync(request.Release.Model, stopping);
         if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
+    }
+
+    private async Task DialBackAsync(ReplicaWorkQueue.PeerCalled called, CancellationToken stopping)
+    {
+        // The caller may be behind NAT too.
+        await engine.Engine.PreferUtpAsync(stopping);
+        await torrents.ConnectAsync(called.Model, called.Address, stopping);
     }
 
     private Task EndDrain(ReplicaWorkQueue.EndDrain end)

@@ -147,6 +147,8 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation) =>
         engine.DhtLookupAsync(key, wait, cancellation);
 
+    public Task PreferUtpAsync(CancellationToken cancellation) => engine.PreferUtpAsync(cancellation);
+
     public Task ListenAgainAsync(CancellationToken cancellation) => engine.ListenAgainAsync(cancellation);
 
     public Task MapPortAsync(int localPort, CancellationToken cancellation) =>
