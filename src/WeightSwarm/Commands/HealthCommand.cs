@@ -64,6 +64,7 @@ internal static class HealthCommand
         json.WriteNumber("claimed", CountUnaudited(model));
         json.WriteNumber("online", model.Online);
         json.WriteNumber("fetching", model.Fetching);
+        if (model.HasWhole) json.WriteNumber("whole", model.Whole);
         json.WriteEndObject();
         json.WriteString("risk", model.Risk);
         MissingFilesFormatter.Write(json, model.Missing);

@@ -36,7 +36,7 @@ internal sealed class ModelHealthTextReport
         if (_reply.Models.Count > 0)
         {
             text.Line();
-            text.Table(BuildTable(text.IsWide));
+            text.Table(BuildTable(text.IsWide, text.IsTerminal && _reply.Models.All(model => model.HasWhole)));
         }
         var remarks = _reply.Models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
@@ -107,17 +107,19 @@ internal sealed class ModelHealthTextReport
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;
 
-    private Table BuildTable(bool isWide)
+    private Table BuildTable(bool isWide, bool showsWhole)
     {
         var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
         string[] more = isWide
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
         string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
-        var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
+        string[] whole = showsWhole ? ["?>WHOLE"] : [];
+        var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. origin, .. estimate, .. more]);
         foreach (var model in _reply.Models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged))
         {
             TableCell[] state = origin.Length > 0 ? [DownloadOriginStatusFormatter.FormatState(model)] : [];
+            TableCell[] wholeCopies = showsWhole ? [TableCell.FromNumber(model.Whole)] : [];
             TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model)] : [];
             TableCell[] rest = isWide
                 ?
@@ -130,7 +132,7 @@ internal sealed class ModelHealthTextReport
                 : [ByteSize.FormatCompact(model.Bytes)];
             table.Add(
             [
-                GetName(model), $"{model.Counted} of {model.TargetCopies}",
+                GetName(model), $"{model.Counted} of {model.TargetCopies}", .. wholeCopies,
                 TableCell.FromRisk(GetRisk(model), model.Missing), .. state, .. chance, .. rest,
             ]);
         }
@@ -144,6 +146,7 @@ internal sealed class ModelHealthTextReport
         if (GetRisk(model) != "safe"
             && (model.Risk != UnreachableHolderFormatter.Risk || model.Counted < model.TargetCopies))
             yield return DescribeShortfall(model);
+        if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopiesFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
@@ -178,6 +181,7 @@ internal sealed class ModelHealthTextReport
     {
         if (next.BeginsMs > 0)
             return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+        if (next.WaitsFor.Length > 0) return $"another copy is queued: {next.WaitsFor}";
         if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
         return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
@@ -194,9 +198,9 @@ internal sealed class ModelHealthTextReport
         text.Line();
         text.Sentence(
             "A copy counts while its holder reports it and passes audits; by default, copies that share a subnet, " +
-            "operator or site count as one. A model has as many copies as its least replicated part. CHECKED counts " +
-            "this node's own copies and recently audited ones. The origin never counts as a copy, so these figures " +
-            "would hold if it vanished today.");
+            "operator or site count as one. A model has as many copies as its least replicated part. A copy is " +
+            "whole if one node holds all of it. CHECKED counts this node's own copies and recently audited ones. " +
+            "The origin never counts as a copy, so these figures would hold if it vanished today.");
         if (_reply.Lifetime is { } lifetime) text.Sentence(LossProbabilityFormatter.DescribeBasis(lifetime));
     }
 }

@@ -30,6 +30,9 @@ internal sealed class TextOutput
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
 
+    /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>
+    public bool IsTerminal => _width != int.MaxValue;
+
     /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)
     {

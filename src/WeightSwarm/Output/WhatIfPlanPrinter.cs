@@ -21,6 +21,7 @@ internal static class WhatIfPlanPrinter
             item.WriteString("revision", model.Revision);
             item.WriteString("info_hash_v2", model.InfoHashV2);
             item.WriteNumber("copies_now", model.CopiesNow);
+            if (model.HasDrawsLost) item.WriteNumber("draws_lost", model.DrawsLost);
             WriteOutcome(item, "median", model.Median);
             WriteOutcome(item, "worst", model.Worst);
         });
@@ -62,6 +63,7 @@ internal static class WhatIfPlanPrinter
         text.Line((reply.Draws > 1 ? "median: " : "") + FormatTotals(reply.Median));
         if (reply.Draws == 1) return;
         text.Line("worst:  " + FormatTotals(reply.Worst));
+        if (reply.Models.Any(model => model.HasDrawsLost)) text.Line("mean:   " + FormatMeanLoss(reply));
         text.Line($"{reply.Draws} random draws with seed {reply.Seed}; median and worst are computed separately for " +
             "each model");
     }
@@ -93,6 +95,15 @@ internal static class WhatIfPlanPrinter
                 TableCell.FromNumber(model.Worst.CopiesRepaired), TableCell.FromNumber(model.Worst.TargetCopies),
                 TableCell.FromRisk(model.Worst.Risk));
         text.Table(table);
+    }
+
+    // The median hides a loss that happens in fewer than half of the draws.
+    private static string FormatMeanLoss(WhatIfReply reply)
+    {
+        var lost = (double)reply.Models.Sum(model => model.DrawsLost) / reply.Draws;
+        return FormattableString.Invariant($"{lost:0.##} of {Plural.Format(reply.Models.Count, "model")} lost ")
+            + FormattableString.Invariant($"({100 * lost / reply.Models.Count:0.##} %); ")
+            + "a model is lost with any one of its parts";
     }
 
     private static string FormatNodesGone(WhatIfReply reply) =>

@@ -138,6 +138,7 @@ internal sealed class ModelHealthHandler(
         Slices = (uint)health.Entry.Slices,
         TargetCopies = (uint)health.Target,
         Counted = (uint)health.Counted,
+        Whole = (uint)health.Whole,
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
         Risk = HealthReport.FormatRisk(health.Risk),

@@ -52,6 +52,7 @@ internal static class WhatIfReplyMapper
         Revision = model.Worst.Entry.Revision,
         InfoHashV2 = model.Worst.Entry.ModelId.ToString(),
         CopiesNow = (uint)model.Now,
+        DrawsLost = (uint)model.DrawsLost,
         Median = Map(model.Median),
         Worst = Map(model.Worst),
     };

@@ -1,13 +1,13 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
-/// Estimates the probability that a model is lost within a year. Model slices are placed in groups that fail together,
-/// so each group is represented by its least replicated slice. See docs/internals/durability.md for the limitations.
+/// Estimates the probability that a model is lost within a year, which happens when any one of its
+/// <see cref="HolderSet"/>s dies out. See docs/internals/durability.md for the limitations.
 /// Valid for one snapshot of the network; not thread-safe.
 /// </summary>
 internal sealed class ModelLossEstimator(
@@ -15,7 +15,7 @@ internal sealed class ModelLossEstimator(
 {
     private const double Year = 365;
 
-    private readonly SliceReplicaCounter _counter = new(view, now);
+    private readonly HolderSetFinder _sets = new(view, now);
     private readonly UnplaceableSliceFinder _unwanted = new(view, now, connectivity);
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
@@ -23,25 +23,12 @@ internal sealed class ModelLossEstimator(
     public double Compute(ModelReplicationSnapshot model)
     {
         var target = model.GetTarget(view.Policy);
-        var groups = CountGroupReplicas(model);
-        var maxCopies = Math.Max(target, groups.Max());
-        var worst = Array.IndexOf(groups, groups.Min()) * RendezvousHashing.GetGroupSize(model.Entry);
-        var loss = Solve(target, maxCopies, _unwanted.HasCandidate(model, worst));
+        var sets = _sets.Find(model);
+        if (sets.Count == 0) return 0;
+        var loss = Solve(target, Math.Max(target, sets[^1].Copies), _unwanted.HasCandidate(model, sets[0].FirstSlice));
         // Computes 1 - product(1 - p) without losing precision for small p.
-        var logKept = groups.Sum(copies => Math.Log(1 - loss[copies]) is var log && loss[copies] < 1e-8
-            ? -loss[copies] : log);
+        var logKept = sets.Select(set => loss[set.Copies]).Sum(p => p < 1e-8 ? -p : Math.Log(1 - p));
         return double.IsNegativeInfinity(logKept) ? 1 : logKept > -1e-8 ? -logKept : 1 - Math.Exp(logKept);
-    }
-
-    /// <summary>Returns the lowest replica count in each group of model slices that are placed together.</summary>
-    private int[] CountGroupReplicas(ModelReplicationSnapshot model)
-    {
-        var size = RendezvousHashing.GetGroupSize(model.Entry);
-        var groups = new int[(model.Entry.Slices + size - 1) / size];
-        Array.Fill(groups, int.MaxValue);
-        for (var slice = 0; slice < model.Entry.Slices; slice++)
-            groups[slice / size] = Math.Min(groups[slice / size], _counter.Count(model, slice).Durable);
-        return groups;
     }
 
     private double[] Solve(int target, int maxCopies, bool repairs)

@@ -1,3 +1,4 @@
+using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
@@ -132,6 +133,33 @@ public class HealthTests
         Assert.Matches(
             "org/model: 1 of 3 copies, another copy will start by [0-9:]+, because the other nodes have just started",
             (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out);
+    }
+
+    [Fact]
+    public async Task NextCopy_BehindOtherFetches_IsShownAsQueued()
+    {
+        var health = Samples.Health("org/model", "critical", 1);
+        health.NextCopy = new NextCopyInfo { WaitsFor = "the other nodes are busy" };
+        Assert.Contains(
+            "org/model: 1 of 3 copies, another copy is queued: the other nodes are busy",
+            (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task WholeCopies_AreInTheJsonAndTheRemarks_ButAreAColumnOnlyOnATerminal()
+    {
+        var health = Samples.Health("org/model", "safe", 3);
+        health.Whole = 1;
+        var reply = new HealthReply { Models = { health } };
+        using var terminal = new StringWriter();
+        new ModelHealthTextReport(reply, TimeProvider.System).Write(new TextOutput(terminal, colour: false, 100));
+        var piped = (await FakeDaemon.Run(reply, "health")).Out;
+
+        Assert.Matches(@"COPIES +WHOLE +RISK.*\norg/model +3 of 3 +1 +safe", terminal.ToString());
+        Assert.Matches("COPIES +RISK", piped);
+        Assert.Contains("org/model: 1 of 3 copies is whole", piped, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"whole\": 1", (await FakeDaemon.Run(reply, "health", "--json")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

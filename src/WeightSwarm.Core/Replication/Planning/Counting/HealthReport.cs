@@ -31,7 +31,11 @@ public enum ModelLossRisk
 /// <param name="Risk">The risk level.</param>
 public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
-    ModelLossRisk Risk);
+    ModelLossRisk Risk)
+{
+    /// <summary>Number of counted copies that one node holds completely; at most <see cref="Counted"/>.</summary>
+    public int Whole { get; init; }
+}
 
 /// <summary>The replication health of every model in a network snapshot, in the snapshot's order.</summary>
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
@@ -81,6 +85,28 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
             online = Math.Min(online, counts.Online);
         }
         if (model.Entry.Slices == 0) counted = fetching = online = 0;
-        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, GetRisk(counted, target));
+        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, GetRisk(counted, target))
+        {
+            Whole = Math.Min(counted, CountWhole(counter, model)),
+        };
+    }
+
+    /// <summary>
+    /// Counts the nodes whose replica of every slice counts. Partial holders are left out first, so that they do not
+    /// displace a whole copy in their failure domain.
+    /// </summary>
+    private static int CountWhole(SliceReplicaCounter counter, ModelReplicationSnapshot model)
+    {
+        var complete = model.Holders.RemoveAll(holder => holder.Verified.Count < model.Entry.Slices);
+        if (complete.IsEmpty) return 0;
+        var tally = new ModelReplicaCounter(counter.Nodes, model with { Holders = complete, Claims = [] });
+        var isExcluded = new bool[complete.Length];
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        {
+            tally.Count(slice, withOwnClaim: true);
+            for (var holder = 0; holder < complete.Length; holder++)
+                isExcluded[holder] |= tally.Statuses[holder] != ReplicaCountStatus.Counted;
+        }
+        return isExcluded.Count(excluded => !excluded);
     }
 }

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <summary>An estimate of when an under-replicated model will get its next replica.</summary>
 /// <param name="Bytes">Total size of the slices with the fewest replicas.</param>
 /// <param name="BytesDone">Bytes of those slices that other nodes report as fetched.</param>
-/// <param name="StartsInMs">Expected time until a node starts fetching: 0 if one has started or is about to, negative
-/// if long overdue.</param>
+/// <param name="StartsInMs">Expected time until a node starts fetching: 0 if one has started, is about to or will
+/// when it has fetched other slices; negative if long overdue.</param>
 /// <param name="EndsInMs">Time until completion at the rate so far, or null if it cannot be estimated yet.</param>
 /// <param name="WaitReason">Explains to users why no node has started; empty if one has, or should have.</param>
 public sealed record NextReplicaTimeEstimate(
@@ -27,6 +27,7 @@ public sealed record NextReplicaTimeEstimate(
 public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);
+    private List<NetworkMemberSnapshot>? _busy;
 
     /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
     public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
@@ -40,8 +41,27 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         var best = worst.SelectMany(slice => claims[slice].OrderByDescending(claim => claim.ProgressPercent).Take(1))
             .ToList();
         return best.Count > 0 ? EstimateFromProgress(model.Entry, best, bytes)
+            : IsQueued(model, worst[0])
+                ? new NextReplicaTimeEstimate(bytes, 0, 0, null, "the other nodes are copying other parts first")
             : EstimateStart(model, counts[worst[0]], bytes);
     }
+
+    /// <summary>Whether a node that could take a model slice is working through other fetches.</summary>
+    private bool IsQueued(ModelReplicationSnapshot model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
+        node.FreeBytes >= model.Entry.GetSliceBytes(slice) && node.Declines.FindMatchingRule(model.Entry) is null
+        && !model.Holders.Any(holder => holder.Node == node.Id && holder.Verified.Contains(slice)));
+
+    /// <summary>Lists the nodes that have started or advanced a fetch within the shortest claim lifetime.</summary>
+    private List<NetworkMemberSnapshot> FindBusyNodes() =>
+    [
+        .. view.Watched.SelectMany(model => model.Claims)
+            .Where(claim => !claim.IsDisproved
+                && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.U0.ClaimTtlMs)
+            .Select(claim => claim.Node).Distinct().Select(id => view.Nodes.GetValueOrDefault(id))
+            .OfType<NetworkMemberSnapshot>()
+            .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })
+            .Where(node => !node.BreaksClaims),
+    ];
 
     private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<SliceFetchAnnouncement> claims, long bytes)
     {

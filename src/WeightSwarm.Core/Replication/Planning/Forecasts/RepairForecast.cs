@@ -88,7 +88,8 @@ internal sealed class RepairForecast
         {
             var count = tally.Count(slice, withOwnClaim: true);
             totals.Before[slice] = count.Counts.Durable;
-            totals.After[slice] = count.Counts.Durable + count.Counts.Claims;
+            // A fetch cannot finish once every copy of its slice is gone.
+            totals.After[slice] = count.Counts.Durable == 0 && count.Sources == 0 ? 0 : count.Copies;
             if (count.Need > 0 && count.Sources > 0)
                 needs.Add((new SliceNeed(tally, slice, count, isAddition), totals));
             else totals.Unplaced += count.Need * model.Entry.GetSliceBytes(slice);

@@ -6,10 +6,10 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
 /// <summary>
-/// The effect of a scenario on one model: the current number of durable replicas of the model's worst slice, and the
-/// median and worst forecasts over all trials.
+/// The effect of a scenario on one model: the current number of durable replicas of the model's worst slice, the median
+/// and worst forecasts over all trials, and the number of trials in which it loses at least one slice.
 /// </summary>
-public sealed record ModelWhatIfResult(int Now, ModelRepairForecast Median, ModelRepairForecast Worst);
+public sealed record ModelWhatIfResult(int Now, ModelRepairForecast Median, ModelRepairForecast Worst, int DrawsLost);
 
 /// <summary>
 /// Totals for one trial of a what-if scenario: the number of models at each risk level before repair, the bytes that
@@ -74,7 +74,8 @@ public sealed record WhatIfReport(
         {
             var draws = forecasts.Select(o => o[at]).OrderByDescending(o => o.Risk)
                 .ThenBy(o => o.Copies).ThenBy(o => o.Repaired).ThenByDescending(o => o.BytesToCopy).ToList();
-            return new ModelWhatIfResult(model.Counted, draws[draws.Count / 2], draws[0]);
+            return new ModelWhatIfResult(
+                model.Counted, draws[draws.Count / 2], draws[0], draws.Count(o => o.Risk == ModelLossRisk.Lost));
         });
         var totals = forecasts.Select(WhatIfSimulationTotals.FromForecasts).Order().ToList();
         return new WhatIfReport([.. models], views.Count, gone, totals[(totals.Count - 1) / 2], totals[^1]);

@@ -21,7 +21,8 @@ internal static class ModelStatusHeadline
                 <p class="lead">{DescribeHealth(health)}</p>
                 {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(health, show.Read))}
                 """))}
-            <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}.</p>
+            <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
+                health is { Counted: > 0 } ? $"; {WholeCopiesFormatter.Describe(health)}" : "")}.</p>
             </section>
             """);
     }

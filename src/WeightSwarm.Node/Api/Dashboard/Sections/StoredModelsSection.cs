@@ -84,6 +84,7 @@ internal static class StoredModelsSection
     private static Html RenderCopies(ModelHealth model) => Html.Of($"""
         {model.Counted} of {model.TargetCopies} copies<span>{(
             model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
-            : model.Fetching > 0 ? $"{model.Fetching} downloading" : "")}</span>
+            : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
+            : $"{model.Whole} whole")}</span>
         """);
 }

@@ -41,13 +41,15 @@ public sealed class ModelLossEstimatorTests
         ComputeChainLoss(3, repaired: relays),
         ComputeLoss(CreateSwarm(3, 1, 1).BehindNat(usesRelays: true, 1, 2, 3, 4).Server(9, relays)), 1e-12);
 
-    /// <summary>Slices stored together are lost together: eight slices form one group, and sixteen form two.</summary>
     [Fact]
-    public void SeveralGroups_GiveProbabilityOfLosingAny()
+    public void WholeCopies_AreAsSafeWhateverTheModelsSize() =>
+        Assert.Equal(ComputeChainLoss(3, true), ComputeLoss(CreateSwarm(3, 400, 1)), 1e-12);
+
+    [Fact]
+    public void SlicesOnDifferentNodes_GiveProbabilityOfLosingAny()
     {
-        Assert.Equal(ComputeChainLoss(1, true), ComputeLoss(CreateSwarm(1, 8, 1)), 1e-12);
-        Assert.Equal(1 - Math.Pow(1 - ComputeChainLoss(1, true), 2), ComputeLoss(CreateSwarm(1, 16, 1)), 1e-12);
-        Assert.Equal(1 - Math.Pow(1 - ComputeChainLoss(1, true), 3), ComputeLoss(CreateSwarm(1, 17, 1)), 1e-12);
+        var scattered = CreateSwarm(0, 4, 4).Holds(1, 0, 3).Holds(2, 1).Holds(3, 2);
+        Assert.Equal(1 - Math.Pow(1 - ComputeChainLoss(1, true), 3), ComputeLoss(scattered), 1e-12);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
@@ -41,5 +42,26 @@ public sealed class HealthReportTests
         var view = new SwarmFixture().WithCopies(4).With(SwarmFixture.Model(0, 2)).Nodes(1, 4).Holds(1, 0, 1)
             .Claims(2, 0).Claims(3, 0).Claims(2, 1).SeenBy(1);
         Assert.Equal(1, HealthReport.FromView(view, SwarmFixture.Now).Models[0].Fetching);
+    }
+
+    [Fact]
+    public void Whole_CountsOnlyCompleteCopiesThatCount()
+    {
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 3)
+            .Node(4, absentMs: 1_000_000).Holds(1, 0, 1).Holds(2, 0).Holds(3, 1).Holds(4, 0, 1).SeenBy(1);
+
+        var health = Assert.Single(HealthReport.FromView(view, SwarmFixture.Now).Models);
+
+        Assert.Equal((2, 1), (health.Counted, health.Whole));
+    }
+
+    [Fact]
+    public void Whole_IsNotDisplacedByAPartialCopyInItsFailureDomain()
+    {
+        var view = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 2))
+            .Node(1, site: "home").Node(2, site: "home").Node(3, site: "home")
+            .Holds(1, 0).Holds(2, 0, 1).Holds(3, 0, 1).SeenBy(1);
+
+        Assert.Equal(1, HealthReport.FromView(view, SwarmFixture.Now).Models[0].Whole);
     }
 }

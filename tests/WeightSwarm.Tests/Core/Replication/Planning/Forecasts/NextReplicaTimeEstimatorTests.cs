@@ -34,6 +34,21 @@ public sealed class NextReplicaTimeEstimatorTests
     public void OverdueCopy_IsNotExpected() =>
         Assert.False(Estimate(WithNodesStarted(TwoSlices.SeenBy(1), agoMs: 3_600_000))!.IsExpected);
 
+    [Theory]
+    [InlineData(2, 10_000, true)]
+    [InlineData(2, 600_000, false)]
+    [InlineData(1, 10_000, false)]
+    public void OverdueCopy_IsExpectedWhileACandidateFetchesOtherModels(int fetcher, long stalledMs, bool isExpected)
+    {
+        var view = WithNodesStarted(
+            TwoSlices.With(SwarmFixture.Model(1, slices: 1)).Holding(1, [0], [], model: 1)
+                .Claims(fetcher, 0, quietMs: stalledMs).SeenBy(1), agoMs: 3_600_000);
+
+        var next = new NextReplicaTimeEstimator(view, SwarmFixture.Now).Estimate(view.Models[1])!;
+
+        Assert.Equal((isExpected, isExpected), (next.IsExpected, next.WaitReason.Length > 0));
+    }
+
     [Fact]
     public void Estimate_AtTargetOrWithNoCopies_IsNull()
     {

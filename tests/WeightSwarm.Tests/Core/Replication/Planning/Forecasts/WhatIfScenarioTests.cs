@@ -142,4 +142,26 @@ public sealed class WhatIfScenarioTests
     private static (int, int, int, ModelLossRisk, long, long) Summarise(ModelWhatIfResult model) => (
         model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk, model.Median.BytesToCopy,
         model.Median.BytesUnplaced);
+
+    [Fact]
+    public void OneSliceLost_LosesTheModel_EvenIfItIsBeingFetched()
+    {
+        var view = CreateSwarm(1, 5).Holds(2, 0).Holds(3, 0).Claims(4, slice: 1).SeenBy(1);
+        var report = WhatIfReport.ForLeaving(view, SwarmFixture.Id(1), SwarmFixture.Now);
+        var model = Assert.Single(report.Models);
+        Assert.Equal((1, 1, 0), (report.Worst.Lost, model.DrawsLost, model.Worst.Repaired));
+    }
+
+    [Fact]
+    public void ScatteredCopies_AreLostInMoreDrawsThanWholeOnes()
+    {
+        var scattered = CreateSwarm(0, 10, slices: 5);
+        for (var node = 1; node <= 10; node++) scattered.Holds(node, node % 5);
+        int CountLost(SwarmFixture swarm) =>
+            WhatIfReport.ForLoss(swarm.SeenBy(1), 30, seed: 1, SwarmFixture.Now).Models[0].DrawsLost;
+
+        // The exact probabilities are 1 in 15 and 1 in 3.
+        Assert.InRange(CountLost(CreateSwarm(2, 10, slices: 5)), 1, 15);
+        Assert.InRange(CountLost(scattered), 20, 50);
+    }
 }

@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>A set of nodes that hold the only counted replicas of some of a model's slices.</summary>
+/// <param name="Copies">The number of nodes; 0 if the slices are lost already.</param>
+/// <param name="FirstSlice">The first of those slices.</param>
+public readonly record struct HolderSet(int Copies, int FirstSlice);
+
+/// <summary>
+/// Finds the ways in which a model can be lost: its minimal cut sets. A model is lost with any one slice, and slices on
+/// the same nodes are lost together. A model with only whole copies has one such set, however large it is. An instance
+/// is valid for one view at one time, and is not thread-safe.
+/// </summary>
+public sealed class HolderSetFinder(SwarmView view, Instant now)
+{
+    private readonly PlannerNodeTable _nodes = new(view, now);
+
+    /// <summary>Returns the holder sets of a model's slices that contain no other one, smallest first.</summary>
+    public IReadOnlyList<HolderSet> Find(ModelReplicationSnapshot model)
+    {
+        var counter = new ModelReplicaCounter(_nodes, model);
+        List<(int[] Holders, int Slice)> runs = [];
+        List<int> holders = [];
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        {
+            counter.Count(slice, withOwnClaim: true);
+            holders.Clear();
+            for (var holder = 0; holder < counter.Statuses.Length; holder++)
+                if (counter.Statuses[holder] == ReplicaCountStatus.Counted)
+                    holders.Add(holder);
+            if (runs.Count == 0 || !holders.SequenceEqual(runs[^1].Holders)) runs.Add(([.. holders], slice));
+        }
+        List<(int[] Holders, int Slice)> minimal = [];
+        foreach (var run in runs.OrderBy(run => run.Holders.Length))
+            if (!minimal.Exists(smaller => !smaller.Holders.AsSpan().ContainsAnyExcept(run.Holders)))
+                minimal.Add(run);
+        return [.. minimal.Select(set => new HolderSet(set.Holders.Length, set.Slice))];
+    }
+}
