@@ -1,5 +1,6 @@
 using BenchmarkDotNet.Running;
 using WeightSwarm.Benchmarks.Bandwidth;
+using WeightSwarm.Benchmarks.Copies;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Loading;
@@ -25,6 +26,14 @@ internal static class BenchList
             {Folder}
             {Json}
             """, BandwidthBench.Run),
+        ["copies"] = new("from `add` to three copies, compared with three libtorrent clients; needs root", $"""
+              --bytes SIZE      model size; the folder needs three times as much (6000000000)
+              --mbit N          speed of every link in each direction, in Mbit/s; 0 is unlimited (0)
+              --rounds N        rounds per program (1)
+              --cut SECONDS     fails if a round takes longer (1800)
+            {Folder}
+            {Json}
+            """, CopiesBench.Run),
         ["engine"] = new("engine settings compared with the daemon's defaults, over loopback", $"""
               --settings LIST   such as a=1,b=2+c=3: commas separate trials, + combines settings (a built-in list)
               --bytes SIZE      size of the transferred model (1G)

@@ -1,14 +1,16 @@
 namespace WeightSwarm.Benchmarks.Relay;
 
 /// <summary>
-/// A closed internet of network namespaces whose links have a fixed speed in both directions. Homes are behind
-/// symmetric NAT, which rules out hole punching.
+/// A closed internet of network namespaces whose links have a fixed speed in both directions, or no limit if it is 0.
+/// Homes are behind symmetric NAT, which rules out hole punching.
 /// </summary>
 internal sealed class ShapedInternet(int mbit) : IDisposable
 {
     private const string Backbone = "backbone";
 
     private readonly List<string> _machines = [];
+
+    public static string GetServerAddress(int site) => $"45.{10 + site}.1.2";
 
     /// <summary>Adds a machine with a public address, and returns its namespace.</summary>
     public string AddServer(int site)
@@ -54,7 +56,7 @@ internal sealed class ShapedInternet(int mbit) : IDisposable
             ip addr add {subnet}.1/24 dev {machine}; ip link set {machine} up
             """);
         Run(machine, $"ip addr add {subnet}.2/24 dev wan; ip link set wan up; ip route add default via {subnet}.1");
-        if (!isShaped) return;
+        if (!isShaped || mbit == 0) return;
         foreach (var (name, device) in new[] { (upstream, machine), (machine, "wan") })
             Run(name, $"tc qdisc add dev {device} root tbf rate {mbit}mbit burst 128kb latency 20ms");
     }

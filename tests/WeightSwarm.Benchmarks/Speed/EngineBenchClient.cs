@@ -21,6 +21,9 @@ internal sealed class EngineBenchClient : BenchClient
         : base(name, payload) =>
         (_ours, _program, _arguments, _extraArguments) = (ours, program, arguments, extraArguments);
 
+    /// <summary>The script of libtorrent's Python client.</summary>
+    public static string ScriptPath => GetScriptPath();
+
     /// <summary>WeightSwarm's engine with the daemon's settings and optional overrides.</summary>
     public static EngineBenchClient Ours(Payload payload, string name = "weightswarm", params string[] settings) =>
         new(name, payload, ours: true, Environment.ProcessPath!, [EnginePeer.CommandName], settings);

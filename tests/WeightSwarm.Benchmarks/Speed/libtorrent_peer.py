@@ -1,4 +1,6 @@
-"""A BitTorrent peer of libtorrent's own Python client: libtorrent_peer.py TORRENT FOLDER ADDRESS
+"""A BitTorrent peer of libtorrent's own Python client: libtorrent_peer.py TORRENT FOLDER ADDRESS [NAME]
+
+With NAME, it first creates TORRENT from FOLDER/NAME, and seeds that without hashing it again.
 
 Its settings are libtorrent's defaults, but that nothing leaves the machine and that uTP, which stalls over loopback,
 is off. Says "port N", "ready" (its folder is checked), "progress 0.5" every half second, and "finished" when every
@@ -10,7 +12,15 @@ import time
 
 import libtorrent as lt
 
-torrent_file, folder, address = sys.argv[1:]
+torrent_file, folder, address = sys.argv[1:4]
+creates = len(sys.argv) > 4
+if creates:
+    files = lt.file_storage()
+    lt.add_files(files, os.path.join(folder, sys.argv[4]))
+    created = lt.create_torrent(files)
+    lt.set_piece_hashes(created, folder)
+    with open(torrent_file, "wb") as output:
+        output.write(lt.bencode(created.generate()))
 session = lt.session({
     "listen_interfaces": address + ":0",
     "enable_dht": False, "enable_lsd": False, "enable_upnp": False, "enable_natpmp": False,
@@ -18,7 +28,12 @@ session = lt.session({
     "alert_mask": lt.alert.category_t.status_notification | lt.alert.category_t.storage_notification
     | lt.alert.category_t.error_notification,
 })
-torrent = session.add_torrent({"ti": lt.torrent_info(torrent_file), "save_path": folder})
+parameters = lt.add_torrent_params()
+parameters.ti = lt.torrent_info(torrent_file)
+parameters.save_path = folder
+if creates:
+    parameters.have_pieces = [True] * created.num_pieces()
+torrent = session.add_torrent(parameters)
 torrent.unset_flags(lt.torrent_flags.auto_managed)
 torrent.resume()
 
