@@ -35,7 +35,8 @@ internal sealed class InterfaceBinder : IDisposable
             LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState.Span,
             plainPeers: !options.UsesInternet);
         var utp = new OutgoingUtpSwitch(session, options);
-        return (session, utp, options.FindInterface is null ? null : new InterfaceBinder(session, utp, options, initial));
+        var binder = options.FindInterface is null ? null : new InterfaceBinder(session, utp, options, initial);
+        return (session, utp, binder);
     }
 
     /// <summary>Rebinds the session if the interface has changed.</summary>
