@@ -14,7 +14,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "daemon", "network", "invite", "donate", "donations", "drain", "unshare", "labels", "add", "adopt", "jobs",
         "proposals", "withdraw", "ls", "find", "show", "health", "status", "doctor", "open", "peers", "plan", "why",
         "decline", "declined", "accept", "restore", "export", "verify", "limits", "env", "config", "notify", "pause",
-        "resume", "service", "version", "completion", "manual",
+        "resume", "pin", "unpin", "service", "version", "completion", "manual",
     ];
 
     private static readonly Dictionary<string, string> _aliases = new()
@@ -40,6 +40,8 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "donate" => DonateCommand.Create(commandLine),
         "donations" => DonationsCommand.Create(commandLine),
         "drain" => DrainCommand.Create(commandLine),
+        "pin" => PinCommand.CreatePin(commandLine),
+        "unpin" => PinCommand.CreateUnpin(commandLine),
         "unshare" => UnshareCommand.Create(commandLine),
         "labels" => LabelsCommand.Create(commandLine),
         "add" => AddCommand.Create(commandLine),

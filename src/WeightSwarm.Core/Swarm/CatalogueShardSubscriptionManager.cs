@@ -42,7 +42,8 @@ internal sealed class CatalogueShardSubscriptionManager(
     /// <summary>Schedules an update for the next tick if an input may change which models are relevant.</summary>
     public void OnInput(CoreInput input, Instant now)
     {
-        if (subscriptions.IsSharded && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
+        if (subscriptions.IsSharded
+            && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted or CoreInput.PinsChanged)
             NextDueMs = now.MonotonicMs;
     }
 

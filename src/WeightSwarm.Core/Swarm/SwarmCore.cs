@@ -83,6 +83,7 @@ public sealed class SwarmCore
             case CoreInput.DescriptionChanged described: ApplyDescription(described.Self, now); break;
             case CoreInput.Lagged lagged: _parts.Trust.OnLagged(lagged.Ms, now); break;
             case CoreInput.ModelsWanted wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
+            case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.OriginsUsable origins: replication.Origins = origins.Models; break;
             case CoreInput.OriginSeen seen:
                 _parts.Publisher.Publish(
@@ -237,6 +238,8 @@ public sealed class SwarmCore
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
+    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    public ImmutableSortedSet<Hash256> Pinned => _parts.Replication.Pinned;
     /// <summary>The owner's rules for models that this node must not store.</summary>
     public ModelDeclineRuleSet Declines => _parts.Replication.Declines;
     /// <summary>Returns the current unexpired record with the given key, or null.</summary>

@@ -203,6 +203,7 @@ internal static class DaemonServices
         .AddSingleton<CuratorCommandHandler>()
         .AddSingleton<DeclineModelsHandler>()
         .AddSingleton<UnshareHandler>()
+        .AddSingleton<PinHandler>()
         .AddSingleton<BandwidthLimitHandler>()
         .AddSingleton<ConfigCommandHandler>()
         .AddSingleton<PauseHandler>()

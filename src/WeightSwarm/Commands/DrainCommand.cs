@@ -64,6 +64,7 @@ internal static class DrainCommand
                 "then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
                 "meantime.");
         if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
+        text.Notes(now.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!AddCommand.AskYesNo(session, "Start draining?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");

@@ -43,6 +43,7 @@ internal static class HealthCommand
         json.WriteEndObject();
         if (reply.WatchedByOthers > 0) json.WriteNumber("watched_by_others", reply.WatchedByOthers);
         if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);
+        SpaceShortfallReport.WriteField(json, reply.SpaceNeededBytes);
         if (reply.CutOff) json.WriteBoolean("cut_off", true);
         if (reply.Troubles.Count > 0) DiagnosticReport.WriteFields(json, reply.Troubles);
         json.WriteString("basis", reply.Basis);

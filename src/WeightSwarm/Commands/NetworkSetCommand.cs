@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network set</c>: changes the network rules, or one model's target number of copies.</summary>
 internal static class NetworkSetCommand
 {
-    private sealed record Options(string? Model, string? Copies, string? Domains);
+    private sealed record Options(string? Model, string? Copies, string? Domains, string? MakeRoom);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -20,6 +20,11 @@ internal static class NetworkSetCommand
             Description = "Which copies count as independent: those that differ in subnet, operator and site " +
             "('subnet'), or any on different nodes ('node')",
         }.AcceptOnlyFromAmong("subnet", "node");
+        var makeRoom = new Option<string>("--make-room")
+        {
+            Description = "Whether full nodes give up copies of well-replicated models for models with fewer copies; " +
+                "at least 3 copies and half of the target remain",
+        }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {
             Description =
@@ -29,10 +34,12 @@ internal static class NetworkSetCommand
         var command = new Command(
             "set", "Change the network rules or a model's number of copies (requires the founder's key)")
         {
-            copies, domains, model,
+            copies, domains, makeRoom, model,
         };
         commandLine.Bind(
-            command, parsed => new Options(parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains)),
+            command,
+            parsed => new Options(
+                parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom)),
             (options, session) =>
                 options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
         return command;
@@ -40,22 +47,29 @@ internal static class NetworkSetCommand
 
     private static async Task<ExitCode> SetRulesAsync(Options options, Session session)
     {
-        if (options is { Copies: null, Domains: null })
-            throw CreateUsageError(
-                "specify what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
+        if (options is { Copies: null, Domains: null, MakeRoom: null })
+            throw CreateUsageError("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
+                "or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
             Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
             Domains = options.Domains ?? "",
         };
+        if (options.MakeRoom is not null) request.MakeRoom = options.MakeRoom == "on";
         using var daemon = await session.ConnectAsync();
-        return NetworkCommand.Print(session, await daemon.Client.SetNetworkAsync(request, daemon.Unary()));
+        var reply = await daemon.Client.SetNetworkAsync(request, daemon.Unary());
+        return request.MakeRoom && !reply.Network.MakeRoom
+            ? throw new CliException(ExitCode.Failure, "old-daemon",
+                "the running daemon is too old for --make-room. Restart it with this version, then repeat the command")
+            : NetworkCommand.Print(session, reply);
     }
 
     private static async Task<ExitCode> SetModelAsync(Options options, Session session)
     {
         if (options.Domains is not null)
             throw CreateUsageError("--domains applies to the whole network: leave out --model");
+        if (options.MakeRoom is not null)
+            throw CreateUsageError("--make-room applies to the whole network: leave out --model");
         if (options.Copies is null) throw CreateUsageError("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {

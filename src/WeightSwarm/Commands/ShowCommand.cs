@@ -152,7 +152,8 @@ internal static class ShowCommand
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
-            $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}");
+            $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
+            (model.Pinned ? ", pinned" : ""));
         if (reply.Read is { } read) text.Fact("Last read", ModelLastReadReport.Format(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",

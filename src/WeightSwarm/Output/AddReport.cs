@@ -54,6 +54,7 @@ internal static class AddReport
         json.WriteBoolean("proposed", result.Proposed);
         json.WriteBoolean("preserved", result.Preserved);
         json.WriteNumber("holders", result.Holders);
+        SpaceShortfallReport.WriteField(json, result.SpaceNeededBytes);
         json.WriteStrings("notes", result.Notes);
         ModelDependencyFormatter.Write(json, result.Needed);
     }
@@ -72,6 +73,7 @@ internal static class AddReport
             ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows the status"
             : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
                 $"exist");
+        SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes);
         text.Notes(result.Notes);
     }
 

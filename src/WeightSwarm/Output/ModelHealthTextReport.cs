@@ -42,6 +42,7 @@ internal sealed class ModelHealthTextReport
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
+        SpaceShortfallReport.WriteText(text, _reply.SpaceNeededBytes);
         WriteNetworkProblems(text);
         foreach (var model in _reply.Models)
             MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);

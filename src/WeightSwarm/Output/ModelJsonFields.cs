@@ -24,6 +24,7 @@ internal static class ModelJsonFields
         writer.WriteNumber("slices_held", model.SlicesHeld);
         writer.WriteNumber("bytes_held", model.BytesHeld);
         writer.WriteBoolean("in_place", model.InPlace);
+        if (model.Pinned) writer.WriteBoolean("pinned", true);
         writer.WriteTime("added_at", model.AddedMs);
         MissingFilesFormatter.Write(writer, model.Missing);
         writer.WriteOptional("extent", model.Extent);

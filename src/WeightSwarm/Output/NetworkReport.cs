@@ -24,6 +24,7 @@ internal static class NetworkReport
         writer.WriteBoolean("curator", network.Curator);
         writer.WriteBoolean("charter_known", network.CharterKnown);
         writer.WriteBoolean("private", network.Private);
+        if (network.MakeRoom) writer.WriteBoolean("make_room", true);
         writer.WriteEndObject();
     }
 
@@ -63,6 +64,7 @@ internal static class NetworkReport
         text.Fact("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
             + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
+            + (network.MakeRoom ? "; full nodes make room" : "")
             + (network.Pace == "drill" ? "; short timers for testing" : ""));
         text.Fact("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"

@@ -39,6 +39,7 @@ internal static class NodeDrainReport
         writer.WriteNumber("bytes_left", reply.BytesLeft);
         writer.WriteNumber("slices_in_place", reply.SlicesInPlace);
         writer.WriteNumber("slices_back", reply.SlicesBack);
+        if (reply.Advice.Count > 0) writer.WriteStrings("advice", reply.Advice);
         DonatedFolderReport.WriteFields(writer, reply.Donations);
         WriteFields(writer, reply.Releases, reply.Trash);
     }
@@ -58,6 +59,7 @@ internal static class NodeDrainReport
                 "copies elsewhere.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
             text.Line($"Still sharing {Plural.Format(reply.SlicesInPlace, "part")} of your own files in place.");
+        if (reply.Draining) text.Notes(reply.Advice);
         text.Line();
         DonatedFolderReport.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash, now);

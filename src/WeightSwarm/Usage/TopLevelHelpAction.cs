@@ -13,7 +13,10 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
             ["open", "status", "doctor", "notify", "health", "ls", "show", "jobs", "peers", "donations"]),
         ("Restore, use and verify models", ["restore", "env", "export", "find", "verify"]),
         ("Control what this node shares",
-            ["adopt", "unshare", "limits", "pause", "resume", "decline", "declined", "accept", "drain"]),
+            [
+                "adopt", "pin", "unpin", "unshare", "limits", "pause", "resume", "decline", "declined", "accept",
+                "drain",
+            ]),
         ("Curate the catalogue", ["proposals", "withdraw"]),
         ("Inspect copy placement", ["why", "plan", "labels"]),
         ("Set up this machine", ["daemon", "service", "config", "completion", "manual", "version"]),

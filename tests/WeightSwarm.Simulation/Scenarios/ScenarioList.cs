@@ -7,6 +7,9 @@ internal static class ScenarioList
         new FiveDrill(), new SmallDisks("small-disks", 80, 0), new SmallDisks("small-disks-slow", 1_000, 5_000),
         new CrashThirty(), new Partition(), new Restart(), new ClockSkew(),
         new Draining(), new Trimming(), new TrimmingWhileFlapping(), new StolenKey(),
+        new Pinning(), new FullNetwork("full", makesRoom: true, pins: false),
+        new FullNetwork("full-pinned", makesRoom: true, pins: true),
+        new FullNetwork("full-off", makesRoom: false, pins: false), new Overcommitted(),
         new SplitDay(), new FlappingFour(), new OneWay(), new SwizzleClog(), new ClockFaults(), new DiskFaults(),
         new Replay("replay", 90), new Replay("replay-10", 10), new LeaseRenewals(), new GarbageFlood(),
         new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new ClonedNode(),
@@ -35,6 +38,7 @@ internal static class ScenarioList
         "crash-30", "restart", "kill-points", "power-cut", "power-all", "disk-faults", "bit-rot", "database-lost",
         "small-disks", "small-disks-slow", "shrink", "mounts", "trim", "trim-flap", "drain", "drain-30", "liars-3",
         "outsource", "squatters", "squatters-lie", "whole-copies", "consolidate",
+        "pin", "full", "full-pinned", "full-off", "overcommitted",
     ];
 
     /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, all).</summary>

@@ -50,12 +50,14 @@ internal sealed class Releases(SimWorld world)
         var left = world.Oracle.CountCopies(release.Model, release.Slice, upOnly: false);
         var target = world.GetEntry(release.Model).Copies > 0
             ? world.GetEntry(release.Model).Copies : world.Policy.Copies;
+        var makesRoom = release.Reason == SliceDeletionReason.MakeRoom;
+        if (makesRoom) target = Math.Max(3, (target + 1) / 2);
         if (!release.Unproven && left < target - FakeDomains)
             throw new ScenarioFailedException(
                 $"I2: node {node.Number} releases slice {release.Slice} and leaves {left} of {target} copies");
         var incarnation = node.Incarnation;
-        // Data over the quota is deleted immediately, because the owner is waiting for the space.
-        var retentionMs = node.Disk.UsedBytes > node.Disk.QuotaBytes ? 0 : world.Timings.TrashMs;
+        // Data is deleted immediately if the owner or a fetch is waiting for the space.
+        var retentionMs = makesRoom || node.Disk.UsedBytes > node.Disk.QuotaBytes ? 0 : world.Timings.TrashMs;
         world.In(retentionMs, () =>
         {
             if (node.Incarnation == incarnation) DeleteFromTrash(node, key);

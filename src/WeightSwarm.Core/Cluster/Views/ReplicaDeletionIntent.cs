@@ -1,9 +1,14 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>Another node's announcement that it intends to delete its replica of a model slice.</summary>
-public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Ticket);
+public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Ticket)
+{
+    /// <summary>The model for which the node is making room; null for any other release.</summary>
+    public Hash256? Beneficiary { get; init; }
+}
 
 /// <summary>
 /// Orders the nodes that intend to delete their replica of the same model slice, identically on every node.

@@ -246,7 +246,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
         else intents[key] = new ReplicaDeletionIntent(
-            key.Item1, new ReplicaDeletionTicket((long)body.TicketMs, record.Author));
+            key.Item1, new ReplicaDeletionTicket((long)body.TicketMs, record.Author))
+        {
+            Beneficiary = body.Beneficiary.Length == Hash256.Size ? new Hash256(body.Beneficiary.Span) : null,
+        };
     }
 
     private void ApplyOriginReport(Record record, DownloadOriginCheckResult? finding)

@@ -18,6 +18,9 @@ public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domai
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>Whether a full node may release replicas in favour of a model that has fewer copies.</summary>
+    public bool MakesRoom { get; init; }
+
     /// <summary>Default rules: five copies, production timings, one copy per subnet, 1 GiB model slices.</summary>
     public static Policy Default { get; } = new(5, Timings.Real, FailureDomainRule.Subnet, 1L << 30);
 }

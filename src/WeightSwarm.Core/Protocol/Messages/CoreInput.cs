@@ -158,6 +158,9 @@ public abstract record CoreInput
     /// </summary>
     public sealed record ReleaseDemanded(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
+    /// <summary>The complete set of models of which the owner wants a whole copy on this node.</summary>
+    public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
+
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
 

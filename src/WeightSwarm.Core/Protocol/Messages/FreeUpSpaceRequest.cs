@@ -16,6 +16,8 @@ public enum SliceDeletionReason
     Shrink,
     /// <summary>The owner is emptying (draining) a donated folder or the whole node.</summary>
     Drain,
+    /// <summary>The network is full, and a model with fewer replicas gets the space.</summary>
+    MakeRoom,
 }
 
 /// <summary>
@@ -23,8 +25,8 @@ public enum SliceDeletionReason
 /// machine chooses the model slices, safest to delete first, and applies its normal safety checks before deleting them.
 /// </summary>
 /// <param name="Donation">The donation's name in reports.</param>
-/// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/>, which the core determines
-/// itself.</param>
+/// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/> and
+/// <see cref="SliceDeletionReason.MakeRoom"/>, which the core determines itself.</param>
 /// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
 /// <param name="DeadlineUnixMs">Time after which slices are released without waiting for proofs; null for
 /// never.</param>

@@ -74,6 +74,7 @@ public static class RecordBodyCodec
                 Domains = (V1.DomainRule)charter.Policy.Domains,
                 SliceBytes = (ulong)charter.Policy.SliceBytes,
                 Private = charter.Policy.IsPrivate,
+                MakeRoom = charter.Policy.MakesRoom,
             },
         };
         body.Curators.AddRange(charter.Curators.Select(c => new V1.Curator
@@ -202,6 +203,7 @@ public static class RecordBodyCodec
         body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
     {
         IsPrivate = body.Private,
+        MakesRoom = body.MakeRoom,
     };
 
     private static bool IsValid(V1.Charter body) =>

@@ -29,6 +29,8 @@ internal sealed record ReplicaDeletionInputs
     /// other replicas.
     /// </summary>
     public bool DeadlinePassed { get; init; }
+    /// <summary>The replicas that must remain when making room; null to require the target.</summary>
+    public int? CopiesToLeave { get; init; }
     /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
@@ -42,5 +44,6 @@ internal sealed record ReplicaDeletionInputs
     /// margin when trimming surplus replicas other than fragments.
     /// </summary>
     public int GetRequiredReplicas(SliceDeletionReason reason) =>
-        Target + (reason == SliceDeletionReason.Trim && !IsFragment ? ReplicaDeletionProcedure.TrimMargin : 0);
+        reason == SliceDeletionReason.MakeRoom ? CopiesToLeave ?? Target
+        : Target + (reason == SliceDeletionReason.Trim && !IsFragment ? ReplicaDeletionProcedure.TrimMargin : 0);
 }

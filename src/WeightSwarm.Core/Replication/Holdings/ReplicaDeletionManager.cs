@@ -42,7 +42,8 @@ internal sealed class ReplicaDeletionManager(
 
     private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
-    private readonly SliceDeletionSelector _selector = new(self, replication, random);
+    private readonly SliceDeletionSelector _selector =
+        new(self, replication, new RoomMaker(self, outbox, replication, secret, random), random);
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
@@ -68,7 +69,7 @@ internal sealed class ReplicaDeletionManager(
         var reader = new ReplicaDeletionInputsReader(view, self, now);
         return [.. _releases.Values.Select(release =>
         {
-            var facts = reader.Read(release.Model, release.Slice);
+            var facts = ReadFacts(reader, release);
             return new ReplicaDeletionStatus(release.Model, release.Slice, release.Reason, release.Phase,
                 Math.Max(0, release.DueMs - now.MonotonicMs), facts is null
                     ? 0 : ReplicaDeletionProcedure.CountAvailable(facts),
@@ -111,7 +112,7 @@ internal sealed class ReplicaDeletionManager(
         var reader = new ReplicaDeletionInputsReader(view, self, now);
         var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
-            .Select(r => (Release: r, Facts: reader.Read(r.Model, r.Slice)))
+            .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
             .OrderByDescending(r => r.Facts is { } facts
                 ? ReplicaDeletionProcedure.CountAvailable(facts) - facts.GetRequiredReplicas(r.Release.Reason)
                 : int.MinValue);
@@ -127,12 +128,14 @@ internal sealed class ReplicaDeletionManager(
         CoreInput.ProofEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
     {
         var key = (proof.Model, proof.Slice);
-        if (view is null || !_releases.TryGetValue(key, out var release)) return;
+        if (view is null) return;
+        _selector.Room.OnProofReceived(proof, view.Policy.Timings, now);
+        if (!_releases.TryGetValue(key, out var release)) return;
         if (release.Phase != ReplicaDeletionPhase.Collecting || proof.Nonce != DeriveNonce(release, proof.Holder))
             return;
         var received = ReplicaDeletionProcedure.RecordProof(release, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var facts = new ReplicaDeletionInputsReader(view, self, now).Read(proof.Model, proof.Slice);
+        var facts = ReadFacts(new ReplicaDeletionInputsReader(view, self, now), received);
         Advance(received, CompleteFacts(received, facts, conditions, now), view.Policy.Timings, CreateRule(view), now);
     }
 
@@ -140,6 +143,10 @@ internal sealed class ReplicaDeletionManager(
         "the model is not in the catalogue, or this node has only just started to track it";
 
     private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
+
+    private ReplicaDeletionInputs? ReadFacts(ReplicaDeletionInputsReader reader, ReplicaDeletionAttempt release) =>
+        reader.Read(release.Model, release.Slice) is { } facts
+            ? facts with { CopiesToLeave = _selector.Find(release.Model, release.Slice)?.CopiesToLeave } : null;
 
     /// <summary>
     /// Adds this node's own state to the facts that decide whether a model slice may be deleted. If the model is
@@ -152,7 +159,9 @@ internal sealed class ReplicaDeletionManager(
         var known = facts ?? new ReplicaDeletionInputs { Target = 1, Holders = [] };
         return known with
         {
-            Wanted = candidate is not null && replication.GetReleasable(release.Model).Contains(release.Slice),
+            // A pin takes effect at once, not at the next planner pass.
+            Wanted = candidate is not null && replication.GetReleasable(release.Model).Contains(release.Slice)
+                && (candidate.IsOwnerRequested || !replication.Pinned.Contains(release.Model)),
             DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
             && now.UnixMs >= deadline,
             BlockedReason = conditions.BlockedReason ?? (facts is null ? UnknownModelReason : candidate?.BlockedReason),
@@ -215,6 +224,7 @@ internal sealed class ReplicaDeletionManager(
     {
         AdjustPendingCounts(release, -1);
         _releases.Remove((release.Model, release.Slice));
+        if (release.Reason == SliceDeletionReason.MakeRoom) _selector.Room.OnReleased();
         replication.ReleaseSlice(release.Model, release.Slice, timings, now);
         outbox.Add(new CoreOutput.MoveToTrash(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
     }
@@ -223,6 +233,8 @@ internal sealed class ReplicaDeletionManager(
     {
         body.TicketMs = (ulong)release.Ticket.IssuedMs;
         body.Reason = SliceDeletionSelector.FormatReason(release.Reason);
+        if (release.Reason == SliceDeletionReason.MakeRoom && _selector.Room.Beneficiary is { } beneficiary)
+            body.Beneficiary = Google.Protobuf.ByteString.CopyFrom(beneficiary.ToArray());
         publisher.Publish(
             RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(release.Model, release.Slice), body,
             timings.IntentTtlMs);

@@ -75,6 +75,15 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     public ModelDeclineRuleSet Declines { get; set; } = ModelDeclineRuleSet.None;
 
+    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
+
+    /// <summary>The slices that get the space which this node has just freed for them; null if none.</summary>
+    public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
+
+    /// <summary>Bytes free for another slice: the most on any one volume.</summary>
+    public long FreeBytes => Math.Max(0, _space.AvailableBytes - GetUnreservedBytes());
+
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
 
@@ -84,15 +93,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
-    /// <summary>Models that are stored, in the trash, being fetched, or possibly left from before a restart.</summary>
+    /// <summary>Models that are stored, in the trash, being fetched, pinned or possibly left by the last run.</summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
-        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model));
+        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model)).Concat(Pinned);
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
         HasNewCapacity |= space.DonatedBytes > _space.DonatedBytes || _space.IsPaused && !space.IsPaused;
         _space = space;
+    }
+
+    public void SetPinned(ImmutableSortedSet<Hash256> models)
+    {
+        HasNewCapacity |= !models.IsSubsetOf(Pinned);
+        Pinned = models;
     }
 
     public void AddHeldSlices(Hash256 model, SliceSet slices, bool inPlace)
@@ -373,6 +388,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         Draining = Draining,
         IsPaused = _space.IsPaused,
         Declines = Declines,
+        Pinned = Pinned,
+        RoomMadeFor = RoomMadeFor,
         Origins = Origins,
     };
 

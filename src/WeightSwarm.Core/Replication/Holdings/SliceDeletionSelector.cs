@@ -13,21 +13,32 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
 /// <param name="BlockedReason">The reason why this slice may not be released now, or null if it may.</param>
 internal sealed record SliceDeletionCandidate(
-    SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason);
+    SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
+{
+    /// <summary>The replicas that must remain when making room; null for other reasons.</summary>
+    public int? CopiesToLeave { get; init; }
+
+    /// <summary>Whether the owner or a volume needs the space, rather than the network.</summary>
+    public bool IsOwnerRequested => Reason is not (SliceDeletionReason.Trim or SliceDeletionReason.MakeRoom);
+}
 
 /// <summary>
 /// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
 /// first. Slices that have been surplus on this node for a week are also selected, unless the model has changed or
 /// disappeared at its download origin.
 /// </summary>
-internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replication, SplitMix64 random)
+internal sealed class SliceDeletionSelector(
+    NodeId self, ReplicationState replication, RoomMaker room, SplitMix64 random)
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
     /// <summary>Whether any model slice is selected for deletion, or will be once surplus for long enough.</summary>
-    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0;
+    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || room.IsActive;
+
+    /// <summary>Selects the slices to release in favour of a model with fewer replicas.</summary>
+    public RoomMaker Room => room;
 
     /// <summary>All model slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
@@ -36,13 +47,14 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
 
     /// <summary>Returns the model slices whose disk space the owner wants back, by model.</summary>
     public SortedDictionary<Hash256, SliceSet> GetOwnerRequested() => new(_candidates
-        .Where(w => w.Value.Reason != SliceDeletionReason.Trim).GroupBy(w => w.Key.Model)
+        .Where(w => w.Value.IsOwnerRequested).GroupBy(w => w.Key.Model)
         .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(w => w.Key.Slice))));
 
     /// <summary>Returns the name under which a reason for deleting a replica is published to other nodes.</summary>
     public static string FormatReason(SliceDeletionReason reason) => reason switch
     {
         SliceDeletionReason.Trim => "trim",
+        SliceDeletionReason.MakeRoom => "make-room",
         SliceDeletionReason.LowSpace => "low-space",
         SliceDeletionReason.DiskFault => "disk-fault",
         SliceDeletionReason.Shrink => "shrink",
@@ -60,6 +72,14 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
+        room.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
+        foreach (var (slice, copiesToLeave) in room.GetReleases())
+            _candidates.TryAdd(
+                (slice.Model, slice.Slice),
+                new SliceDeletionCandidate(SliceDeletionReason.MakeRoom, 0, DeadlineUnixMs: null, BlockedReason: null)
+                {
+                    CopiesToLeave = copiesToLeave,
+                });
         ChooseTrims(view, before, reader, conditions, now);
     }
 
@@ -74,7 +94,8 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
             .Where(key => demand.Reason != SliceDeletionReason.LowSpace || reader.FindModel(key.Model) is not null)
             .Select(key => (Key: key, Copies: reader.Read(key.Model, key.Slice) is { } facts
                 ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue))
-            .OrderByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
+            .OrderBy(c => replication.Pinned.Contains(c.Key.Model))
+            .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
             .ThenByDescending(c => c.Copies).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
         var wanted = demand.Bytes;
         foreach (var (key, _) in candidates)
@@ -98,7 +119,8 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
         var since = _policy == view.Policy ? _surplusSince : [];
         _policy = view.Policy;
         _surplusSince = [];
-        foreach (var model in view.Models.Where(model => !model.Origin.HasChanged))
+        foreach (var model in view.Models
+            .Where(model => !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId)))
             foreach (var slice in replication.GetReleasable(model.Entry.ModelId).Slices)
             {
                 var key = (model.Entry.ModelId, slice);

@@ -22,6 +22,7 @@ internal sealed class PlannerPass
     private readonly FetchProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
     private readonly CopyConsolidator _consolidator;
+    private readonly CommittedFetchScheduler _committed;
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -36,6 +37,7 @@ internal sealed class PlannerPass
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
         _budget = new FetchAnnouncementBudget(view.Policy, own);
+        _committed = new CommittedFetchScheduler(own, _budget, view.Policy.Timings);
         _claimChecks = new FetchProgressCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
     }
@@ -48,7 +50,9 @@ internal sealed class PlannerPass
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
-        var loop = new SliceFetchScheduler(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
+        _fetches.AddRange(_committed.Decide());
+        var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _committed.ReservedBytes) };
+        var loop = new SliceFetchScheduler(_nodes, rest, _budget, memory, _candidates.OthersUsableBytes, _allocation);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
         var spareBytes = _budget.Open == 0 && _own.ClaimLimit > 0 ? loop.SpareBytes : 0;
@@ -59,6 +63,9 @@ internal sealed class PlannerPass
         {
             ClaimChecks = [.. _claimChecks.Found],
             ConsolidationDueMs = _consolidator.DueMs,
+            // Space that was freed now would go to the committed slices.
+            Shortages = _committed.ReservedBytes > 0 || !_view.Policy.MakesRoom ? []
+                : [.. _deficits.Select(deficit => SpaceShortage.FromDeficit(deficit, _own)).OfType<SpaceShortage>()],
         };
     }
 
@@ -69,6 +76,7 @@ internal sealed class PlannerPass
         var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
             ? $"declined by this node's owner: {rule.DescribeWithReason()}" : null;
+        var committed = _own.GetCommitted(model.Entry);
         var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
@@ -78,11 +86,19 @@ internal sealed class PlannerPass
                 nextMissing = slice;
             if (!model.Claims.IsEmpty && TrustsView)
                 SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
-            if (fetching.Contains(slice)) ReviewFetch(tally, slice, count, held.Contains(slice));
+            if (fetching.Contains(slice))
+                ReviewFetch(tally, slice, count, held.Contains(slice), committed.Contains(slice));
+            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model.Entry, slice, count);
             else if (count.Need > 0) AddDeficit(tally, slice, count, held.Contains(slice));
             else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, count));
         }
-        if (!needsRepair && nextMissing >= 0) AddPartialCopy(model, held, nextMissing);
+        if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
+    }
+
+    private void AddCommitted(Entry model, int slice, SliceReplicaTally count)
+    {
+        _candidates.SelectGroup(model, slice);
+        _committed.Add(model, slice, count.Urgency, _candidates.OwnScore, FindOwnObstacle(model, count));
     }
 
     private void AddPartialCopy(ModelReplicationSnapshot model, SliceSet held, int slice)
@@ -104,7 +120,7 @@ internal sealed class PlannerPass
             _own.FreeBytesByModel.GetValueOrDefault(model.ModelId, _own.FreeBytes) >= model.GetSliceBytes(slice));
     }
 
-    private void ReviewFetch(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held)
+    private void ReviewFetch(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held, bool isCommitted)
     {
         var model = tally.Model.Entry;
         _candidates.SelectGroup(model, slice);
@@ -113,8 +129,8 @@ internal sealed class PlannerPass
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, tally, slice, _candidates.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
-            _nodes, tally, count, claim, _own, _consolidator.IsFetching(model.ModelId, slice));
-        if (why is null && !held && TrustsView && FetchCancellationRule.MayCancel(claim)
+            _nodes, tally, count, claim, _own, isCommitted || _consolidator.IsFetching(model.ModelId, slice));
+        if (why is null && !held && !isCommitted && TrustsView && FetchCancellationRule.MayCancel(claim)
             && _candidates.HasLostRace(tally, count, bytes))
             why = "other nodes started on this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
@@ -153,16 +169,22 @@ internal sealed class PlannerPass
 
     private string? FindObstacle(Entry model, SliceReplicaTally count)
     {
+        if (FindOwnObstacle(model, count) is { } obstacle) return obstacle;
+        var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
+        return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
+    }
+
+    /// <summary>Returns why this node cannot fetch a slice, even as a replica that would not count; or null.</summary>
+    private string? FindOwnObstacle(Entry model, SliceReplicaTally count)
+    {
         // An origin is not a replica, but it is a valid source because all data is verified.
         if (count.Sources == 0 && !_own.Origins.Contains(model.ModelId))
             return count.Holders == 0 ? "lost: no known holder" : DescribeNoSource(count.ShortestAbsenceMs);
         if (_own.Draining) return "draining: not accepting new parts";
         if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;
-        if (_nodes.Self < 0) return null;
-        if (_nodes.Nodes[_nodes.Self].AcceptsNothingNew) return "not accepting new parts, as set by this node's owner";
-        var clash = _nodes.FindOccupiedConflict(_nodes.Self, out _);
-        return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
+        return _nodes.Self >= 0 && _nodes.Nodes[_nodes.Self].AcceptsNothingNew
+            ? "not accepting new parts, as set by this node's owner" : null;
     }
 
     private static string DescribeNoSource(long absenceMs) => absenceMs == long.MaxValue

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Manifests;
@@ -18,6 +19,7 @@ internal static class AddModelReplyMapper
             Held = outcome.AlreadyHeld,
             Proposed = outcome.Proposed,
             Holders = (uint)others + 1,
+            SpaceNeededBytes = core.View is { } view ? (ulong)SpaceShortfall.Compute(view, now, entry.ModelId) : 0,
             Facts = outcome.Facts is { } read
                 ? ModelMetadataReplyMapper.Map(read) : ModelMetadataReplyMapper.Map(entry, outcome.Paths),
         };

@@ -10,7 +10,7 @@ internal sealed class ControlService(
     ModelDownloadHandler hubs,
     RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health, PlanCommandHandler planning,
     PlanWhatIfHandler whatIf,
-    CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing,
+    CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing, PinHandler pins,
     BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
     OpenDashboardHandler web,
@@ -62,6 +62,12 @@ internal sealed class ControlService(
 
     public override Task<UnshareReply> Unshare(UnshareRequest request, ServerCallContext context) =>
         unsharing.UnshareAsync(request, context.CancellationToken);
+
+    public override Task<PinsReply> Pin(PinRequest request, ServerCallContext context) =>
+        pins.PinAsync(request, context.CancellationToken);
+
+    public override Task<PinsReply> Unpin(PinRequest request, ServerCallContext context) =>
+        pins.UnpinAsync(request, context.CancellationToken);
 
     public override Task Add(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>

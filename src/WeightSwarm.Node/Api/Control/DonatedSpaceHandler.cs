@@ -143,6 +143,9 @@ internal sealed class DonatedSpaceHandler(
         reply.Donations.AddRange(donations.Donations);
         reply.Releases.AddRange(donations.Releases);
         reply.Trash.AddRange(donations.Trash);
+        var isFounder = network.IsFounder;
+        reply.Advice.AddRange(
+            await inbox.QueryAsync(core => DrainAdvice.Build(core?.View, isFounder, clock.Now), cancellation));
         return reply;
     }
 

@@ -85,6 +85,7 @@ internal sealed class ModelHealthHandler(
             Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
             WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsRequested(m)),
             CutOff = !core.Peers.Any() && view.Nodes.Keys.Any(node => node != view.Self),
+            SpaceNeededBytes = (ulong)SpaceShortfall.Compute(view, now),
         };
         var models = view.Models.ToDictionary(m => m.Entry.ModelId);
         var verified = core.AuditFreshness?.CountMinVerified(view.Watched.Where(IsRequested));

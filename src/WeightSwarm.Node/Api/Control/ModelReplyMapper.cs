@@ -72,6 +72,7 @@ internal static class ModelReplyMapper
             AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
             Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
             Extent = FormatExtent(entry),
+            Pinned = core?.Pinned.Contains(entry.ModelId) ?? false,
         };
     }
 

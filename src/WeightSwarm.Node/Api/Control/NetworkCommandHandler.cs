@@ -38,7 +38,12 @@ internal sealed class NetworkCommandHandler(
 
     public async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
     {
-        var before = await rules.SetPolicyAsync(policy => Apply(request.Copies, request.Domains, policy), cancellation);
+        var before = await rules.SetPolicyAsync(
+            policy => Apply(request.Copies, request.Domains, policy) with
+            {
+                MakesRoom = request.HasMakeRoom ? request.MakeRoom : policy.MakesRoom,
+            },
+            cancellation);
         var reply = await BuildReplyAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeTrimming(before.Timings.SurplusMs));
         var exceptions = await inbox.QueryNetworkAsync(
@@ -107,6 +112,7 @@ internal sealed class NetworkCommandHandler(
             Timings = timings,
             SliceBytes = slice,
             IsPrivate = defaults.IsPrivate || request.Private,
+            MakesRoom = !request.FromCurrent || defaults.MakesRoom,
         };
     }
 
@@ -160,6 +166,7 @@ internal sealed class NetworkCommandHandler(
         info.Domains = charter.Policy.Domains == FailureDomainRule.Node ? "node" : "subnet";
         info.SliceBytes = (ulong)charter.Policy.SliceBytes;
         info.Private = charter.Policy.IsPrivate;
+        info.MakeRoom = charter.Policy.MakesRoom;
         return info;
     }
 

@@ -90,6 +90,7 @@ internal static class ReplicaDeletionReplyMapper
     private static string FormatReason(SliceDeletionReason reason) => reason switch
     {
         SliceDeletionReason.Trim => "trim",
+        SliceDeletionReason.MakeRoom => "make-room",
         SliceDeletionReason.LowSpace => "low-space",
         SliceDeletionReason.DiskFault => "disk-fault",
         SliceDeletionReason.Shrink => "shrink",

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class UnshareHandler(
     SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
-    DonationLedger ledger)
+    DonationLedger ledger, PinHandler pins)
 {
     /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
     public const string Reason = "not shared any more";
@@ -36,6 +36,7 @@ internal sealed class UnshareHandler(
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, listing);
         reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
+        pins.Set(entry.ModelId, isPinned: false);
         await replica.UnshareAsync(entry.ModelId, deletes);
         if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
         return reply;

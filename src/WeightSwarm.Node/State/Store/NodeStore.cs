@@ -50,6 +50,7 @@ internal sealed class NodeStore : IDisposable
         Declines = new DeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
+        Pins = new PinnedModelStore(database);
         Unshared = new UnsharedModelStore(database);
         ConfiguredDonations = new ConfiguredDonatedFolderStore(database);
         Notices = new NotificationStore(database);
@@ -141,6 +142,8 @@ internal sealed class NodeStore : IDisposable
     /// <summary>The results of this node's audits of others.</summary>
     public AuditResultStore Audits { get; }
     public UnsharedModelStore Unshared { get; }
+
+    public PinnedModelStore Pins { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 

@@ -1,18 +1,17 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Asks other nodes to prove that they store a slice, which this node requires before it deletes its own replica.
+/// Asks other nodes to prove that they store a slice, before this node deletes its own replica of it or makes
+/// room for it.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
-    ReplicaTable replica, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,
-    ILogger<PreDeletionProofRequester> log)
+    SliceMerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,
+    BackgroundFailureHandler failure, ILogger<PreDeletionProofRequester> log)
     : ProofChallengeSender<CoreOutput.RequestProof>(inbox, failure)
 {
     public const int LeavesPerProof = 3;
@@ -28,12 +27,11 @@ internal sealed partial class PreDeletionProofRequester(
 
     private async Task<ChallengeVerdict> ChallengeAsync(CoreOutput.RequestProof request, CancellationToken cancellation)
     {
-        if (replica.GetContent(request.Model) is not { } content)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is not stored locally");
+        if (await layouts.GetAsync(request.Model, cancellation) is not { } layout)
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is not available");
         var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
         var (verdict, _) = await challenger.ChallengeAsync(
-            request.Holder, challenge, SliceMerkleLeafMap.Create(content.Manifest, content.Entry),
-            TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
+            request.Holder, challenge, layout, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
         return verdict;
     }
 

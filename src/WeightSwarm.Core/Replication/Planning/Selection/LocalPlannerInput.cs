@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 
@@ -38,6 +39,10 @@ internal sealed record LocalPlannerInput
     /// <summary>Whether transfers are paused, so that the node accepts no new model slices.</summary>
     public bool IsPaused { get; init; }
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
+    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    public ImmutableSortedSet<Hash256> Pinned { get; init; } = [];
+    /// <summary>The slices that get the space which this node has just freed for them; null if none.</summary>
+    public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; init; }
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
@@ -47,4 +52,14 @@ internal sealed record LocalPlannerInput
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
     public FetchThroughput Throughput { get; init; }
+
+    /// <summary>Why this node starts no fetch of any kind for now; null if it may.</summary>
+    public string? HoldReason => IsCloned ? "another node is using this node's key"
+        : InStartupQuiet ? "just started: still discovering peers"
+        : Health >= LocalNodeHealthScore.DegradedScore
+            ? "this machine is busy or its network is slow: copying is paused" : null;
+
+    /// <summary>Returns the slices of a model that this node fetches without waiting for its turn.</summary>
+    public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
+        : RoomMadeFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

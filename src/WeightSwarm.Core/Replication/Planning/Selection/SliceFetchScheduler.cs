@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -106,15 +105,9 @@ internal sealed class SliceFetchScheduler(
         return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";
     }
 
-    private string? FindHoldReason(RepairUrgency urgency)
-    {
-        if (own.IsCloned) return "another node is using this node's key";
-        if (own.InStartupQuiet) return "just started: still discovering peers";
-        if (own.Health >= LocalNodeHealthScore.DegradedScore)
-            return "this machine is busy or its network is slow: copying is paused";
-        return own.CircuitBreakerOpen && urgency > RepairUrgency.U1
-            ? "many nodes went offline together: only urgent copies are made" : null;
-    }
+    private string? FindHoldReason(RepairUrgency urgency) => own.HoldReason
+        ?? (own.CircuitBreakerOpen && urgency > RepairUrgency.U1
+            ? "many nodes went offline together: only urgent copies are made" : null);
 
     private ReplicationPlanStep WaitOrTake(ReplicaDeficit deficit)
     {

@@ -196,7 +196,7 @@ internal sealed partial class StoredSliceTracker(
             .Select(c => c.Entry.ModelId).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L))
             .Concat(table.Unavailable.Keys.Select(model => (ModelId: model, Room: available.Keys
                 .Except(table.ListUnavailableDonations(model)).Select(id => available[id]).DefaultIfEmpty(0).Max())))
-            .Where(m => m.Room < largest).GroupBy(m => m.ModelId, m => m.Room)
+            .Where(m => m.Room < largest || m.Room == 0).GroupBy(m => m.ModelId, m => m.Room)
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Create(c.Reserved.Keys));

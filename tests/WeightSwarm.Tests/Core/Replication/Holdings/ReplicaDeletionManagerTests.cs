@@ -291,4 +291,75 @@ public sealed class ReplicaDeletionManagerTests
         Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
         Assert.Empty(_bench.Core.Releases);
     }
+
+    /// <summary>This node is full of a model with four copies. Peer 2 alone holds a new one.</summary>
+    private Entry StartFullNetwork()
+    {
+        var policy = _bench.Core.Charter!.Policy with { MakesRoom = true };
+        _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
+        Start(2, 3, 4);
+        var added = TestRecords.EntryValue("org/new") with { ModelId = Hash256.Compute("new"u8) };
+        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(
+            TestRecords.Founder, RecordKind.Entry, added.ModelId.ToArray(), RecordBodyCodec.MapEntry(added),
+            _timings.LeaseTtlMs)));
+        PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
+        {
+            Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
+        });
+        return added;
+    }
+
+    /// <summary>Advances time by four release waits, answering challenges as they are sent.</summary>
+    private List<CoreOutput> AdvanceAnswering(Func<CoreOutput.RequestProof, bool> isProven)
+    {
+        List<CoreOutput> all = [];
+        for (var passed = 0L; passed < 4 * _timings.ReleaseWaitMs; passed += 100)
+        {
+            var outputs = Advance(100);
+            all.AddRange(outputs);
+            foreach (var request in outputs.OfType<CoreOutput.RequestProof>())
+                all.AddRange(Answer(
+                    [request], isProven(request) ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld));
+        }
+        return all;
+    }
+
+    [Fact]
+    public void MakingRoom_GivesTheFreedSpaceToTheNewModel()
+    {
+        var added = StartFullNetwork();
+
+        var outputs = AdvanceAnswering(_ => true);
+        _bench.Handle(new CoreInput.CapacityChanged(_entry.Bytes, _entry.Bytes, _entry.Bytes));
+
+        Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(t => t.Reason == SliceDeletionReason.MakeRoom));
+        Assert.All(
+            GetOwnPersisted(outputs, RecordKind.ReleaseIntent),
+            intent => Assert.Equal(added.ModelId.ToArray(), RecordBodyCodec.ReadReleaseIntent(intent).Beneficiary));
+        Assert.Equal(
+            Enumerable.Repeat(added.ModelId, 4),
+            Advance(2 * _timings.PlanMs).OfType<CoreOutput.StartFetch>().Select(fetch => fetch.Model));
+    }
+
+    [Fact]
+    public void MakingRoom_TheNewModelIsNotProven_AnnouncesNothing()
+    {
+        var added = StartFullNetwork();
+
+        var outputs = AdvanceAnswering(request => (request.Model, request.Slice) != (added.ModelId, 3));
+
+        Assert.Contains(outputs.OfType<CoreOutput.RequestProof>(), request => request.Model == added.ModelId);
+        Assert.Empty(GetOwnPersisted(outputs, RecordKind.ReleaseIntent));
+    }
+
+    [Fact]
+    public void MakingRoom_OnlyTwoOtherCopiesAreProven_ReleasesNothing()
+    {
+        StartFullNetwork();
+
+        var outputs = AdvanceAnswering(request => request.Holder != new SimKey(7, 4).Id);
+
+        Assert.Contains(outputs.OfType<CoreOutput.RequestProof>(), request => request.Model == Model);
+        Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
+    }
 }

@@ -1,0 +1,44 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>A model that this node cannot hand over, because too few other nodes can hold it.</summary>
+/// <param name="Entry">The model.</param>
+/// <param name="Target">The number of replicas that must remain elsewhere.</param>
+/// <param name="Copies">The fewest replicas that any of the blocked slices has elsewhere.</param>
+/// <param name="ReachableTarget">The highest target at which the handover would finish; 0 if there is none.</param>
+public sealed record DrainObstacle(Entry Entry, int Target, int Copies, int ReachableTarget)
+{
+    /// <summary>Lists the donated models with a slice that is below its target and that no node can take.</summary>
+    public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
+    {
+        var reader = new ReplicaDeletionInputsReader(view, view.Self, now);
+        var placement = new UnplaceableSliceFinder(view, now);
+        List<DrainObstacle> obstacles = [];
+        foreach (var model in view.Watched)
+        {
+            if (model.Holders.FirstOrDefault(h => h.Node == view.Self) is not { InPlace: false } own) continue;
+            var claimed = SliceSet.Create(model.Claims.Where(c => !Holds(model, c)).Select(claim => claim.Slice));
+            var blocked = own.Verified.Slices.Where(slice => !claimed.Contains(slice))
+                .Select(slice => (Slice: slice, Facts: reader.Read(model.Entry.ModelId, slice)!))
+                .Where(s => ReplicaDeletionProcedure.CountSeen(s.Facts) < s.Facts.Target
+                    && !placement.HasCandidate(model, s.Slice))
+                .Select(s => s.Facts).ToList();
+            if (blocked.Count > 0)
+                obstacles.Add(new DrainObstacle(
+                    model.Entry, blocked[0].Target, blocked.Min(facts => facts.Holders.Count(holder => holder.Counts)),
+                    blocked.Min(GetReachableTarget)));
+        }
+        return obstacles;
+    }
+
+    private static bool Holds(ModelReplicationSnapshot model, SliceFetchAnnouncement claim) =>
+        model.Holders.Any(holder => holder.Node == claim.Node && holder.Verified.Contains(claim.Slice));
+
+    // How many new nodes count depends on the target, so each one has to be tried.
+    private static int GetReachableTarget(ReplicaDeletionInputs facts) => Enumerable.Range(0, facts.Target)
+        .Last(target => ReplicaDeletionProcedure.CountSeen(facts with { Target = target }) >= target);
+}

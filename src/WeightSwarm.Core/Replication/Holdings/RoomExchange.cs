@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>A slice that this node holds and could release to make room.</summary>
+/// <param name="Model">The slice's model.</param>
+/// <param name="Slice">The slice's index.</param>
+/// <param name="Bytes">The slice's size.</param>
+/// <param name="Others">The independent replicas on other nodes that are not being released.</param>
+/// <param name="Floor">The fewest replicas that making room may leave.</param>
+internal sealed record SpareSlice(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
+
+/// <summary>The slices of one model that this node will fetch, and the slices that it releases to fit them.</summary>
+internal sealed record RoomExchange(ImmutableArray<SpaceShortage> Fetches, ImmutableArray<SpareSlice> Releases)
+{
+    /// <summary>The most slices that one exchange fetches, and the most that it releases.</summary>
+    public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
+
+    /// <summary>
+    /// Returns the fewest replicas that making room may leave: half of the target, rounded up, and at least three. A
+    /// curator's key may be stolen, so a target below the network's does not lower it.
+    /// </summary>
+    public static int GetFloor(ModelReplicationSnapshot model, Policy policy) =>
+        Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
+
+    /// <summary>
+    /// Lists the slices that are above their floor, best-replicated first. Among equals, the model of which this node
+    /// holds the least goes first, from its end, so that few whole copies are broken.
+    /// </summary>
+    public static List<SpareSlice> ListSpare(
+        SwarmView view, ReplicationState replication, ReplicaDeletionInputsReader reader)
+    {
+        var spare = new List<(SpareSlice Slice, long HeldBytes)>();
+        foreach (var model in view.Watched.Where(model => !model.Origin.HasChanged))
+        {
+            var (entry, floor) = (model.Entry, GetFloor(model, view.Policy));
+            if (replication.Pinned.Contains(entry.ModelId)) continue;
+            var held = replication.GetReleasable(entry.ModelId).Slices.Where(slice => slice < entry.Slices).ToList();
+            var heldBytes = held.Sum(entry.GetSliceBytes);
+            foreach (var slice in held)
+                if (reader.Read(entry.ModelId, slice) is { } facts
+                    && ReplicaDeletionProcedure.CountAvailable(facts) is var others && others >= floor)
+                    spare.Add(
+                        (new SpareSlice(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor), heldBytes));
+        }
+        return
+        [
+            .. spare.OrderByDescending(s => s.Slice.Others).ThenBy(s => s.HeldBytes).ThenBy(s => s.Slice.Model)
+                .ThenByDescending(s => s.Slice.Slice).Select(s => s.Slice),
+        ];
+    }
+
+    /// <summary>
+    /// Pairs as many of one model's <paramref name="wanted"/> slices as possible with releases, and releases no slice
+    /// without which they would still fit. Returns null if not even the first one can be made to fit.
+    /// </summary>
+    /// <param name="wanted">The slices to fetch, in order.</param>
+    /// <param name="copies">The replicas that those slices have, or are about to have without this node.</param>
+    /// <param name="spare">The result of <see cref="ListSpare"/>.</param>
+    /// <param name="freeBytes">The space that is already free.</param>
+    public static RoomExchange? Create(
+        IReadOnlyList<SpaceShortage> wanted, int copies, IEnumerable<SpareSlice> spare, long freeBytes)
+    {
+        var available = spare.Where(s => s.Others > copies && s.Model != wanted[0].Model).Take(MaxSlices).ToList();
+        var (capacity, fetchBytes) = (freeBytes + available.Sum(s => s.Bytes), 0L);
+        ImmutableArray<SpaceShortage> fetches =
+            [.. wanted.Take(MaxSlices).TakeWhile(slice => (fetchBytes += slice.Bytes) <= capacity)];
+        var excess = capacity - fetches.Sum(slice => slice.Bytes);
+        for (var i = available.Count - 1; i >= 0; i--)
+        {
+            if (available[i].Bytes > excess) continue;
+            excess -= available[i].Bytes;
+            available.RemoveAt(i);
+        }
+        return fetches.IsEmpty || available.Count == 0 ? null : new RoomExchange(fetches, [.. available]);
+    }
+}

@@ -1,0 +1,46 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>Computes how much more donated space a network needs for every model to reach its target.</summary>
+public static class SpaceShortfall
+{
+    /// <summary>
+    /// Returns a lower bound in bytes; 0 if the missing replicas fit. Slices without a holder need no space.
+    /// </summary>
+    /// <param name="view">The network. Only the models that this node tracks are counted.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="justAdded">A model that this node holds whole, although the view may not show that yet.</param>
+    public static long Compute(SwarmView view, Instant now, Hash256? justAdded = null)
+    {
+        var counter = new SliceReplicaCounter(view, now);
+        var nodes = counter.Nodes;
+        var usable = new long[nodes.Count];
+        var (missing, unplaceable) = (0L, 0L);
+        foreach (var model in view.Watched)
+            for (var slice = 0; slice < model.Entry.Slices; slice++)
+            {
+                var tally = counter.TallySlice(model, slice);
+                var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
+                var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
+                if (need <= 0 || tally.Holders == 0 && !isUnlisted) continue;
+                var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
+                for (var node = 0; node < nodes.Count; node++)
+                {
+                    if (isUnlisted && node == nodes.Self || !CanStore(nodes, node, model.Entry, bytes)) continue;
+                    usable[node] = Math.Min(nodes.FreeBytes[node], usable[node] + bytes);
+                    takers++;
+                }
+                missing += need * bytes;
+                unplaceable += Math.Max(0, need - takers) * bytes;
+            }
+        return Math.Max(unplaceable, missing - usable.Sum());
+    }
+
+    private static bool CanStore(PlannerNodeTable nodes, int node, Entry model, long bytes) =>
+        nodes.FreeBytes[node] >= bytes && !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
+        && !nodes.Declines.IsDeclined(node, model);
+}

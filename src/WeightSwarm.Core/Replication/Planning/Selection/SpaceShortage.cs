@@ -1,0 +1,16 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// A slice that needs a replica, has a source, and that this node could store if it had space. No other node has space
+/// for it either. <c>Copies</c> counts the replicas that exist or are being fetched.
+/// </summary>
+internal sealed record SpaceShortage(Hash256 Model, int Slice, long Bytes, int Copies)
+{
+    /// <summary>Returns the shortage that a deficit represents, or null if a lack of space is not its cause.</summary>
+    public static SpaceShortage? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
+        deficit is { Obstacle: null, Candidates.Others: 0, Tally.Sources: > 0 } && own.FreeBytes < deficit.Bytes
+        && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
+            ? new SpaceShortage(deficit.Model.ModelId, deficit.Slice, deficit.Bytes, deficit.Copies) : null;
+}

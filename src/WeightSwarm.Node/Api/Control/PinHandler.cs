@@ -1,0 +1,110 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>pin</c> and <c>unpin</c>, which choose the models that this node keeps whole.</summary>
+internal sealed class PinHandler(
+    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas)
+{
+    private const long Megabyte = 1_000_000;
+
+    private readonly Lock _lock = new();
+
+    /// <summary>Pins the model that the request names, if any, and lists the pinned models.</summary>
+    /// <exception cref="ControlException">The model is unknown, is refused by this node, or does not fit.</exception>
+    public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
+    {
+        if (request.Model.Length == 0) return await ListAsync(changed: null, cancellation);
+        var freeBytes = await replicas.InvokeAsync(_ => Task.FromResult(GetFreeBytes())).WaitAsync(cancellation);
+        var entry = await inbox.QueryNetworkAsync(core => Check(core, request.Model, freeBytes), cancellation);
+        Set(entry.ModelId, isPinned: true);
+        return await ListAsync(entry, cancellation);
+    }
+
+    /// <summary>Unpins a model, which deletes nothing, and lists the pinned models.</summary>
+    /// <exception cref="ControlException">The model is unknown.</exception>
+    public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
+    {
+        var entry = await inbox.QueryAsync(
+            core => ModelReferenceResolver.Find(request.Model, [.. ListPinned(core)]) is [var pinned] ? pinned
+                : ModelLookup.FindEntry(core, store, request.Model), cancellation);
+        Set(entry.ModelId, isPinned: false);
+        return await ListAsync(entry, cancellation);
+    }
+
+    /// <summary>Stores a model's pin, then tells the planner.</summary>
+    public void Set(Hash256 model, bool isPinned)
+    {
+        lock (_lock)
+        {
+            store.Pins.Set(model, isPinned);
+            inbox.Post(new CoreInput.PinsChanged(store.Pins.List()));
+        }
+    }
+
+    private Task<PinsReply> ListAsync(Entry? changed, CancellationToken cancellation) => inbox.QueryAsync(
+        core => new PinsReply
+        {
+            Model = changed is null ? null : ModelReplyMapper.Map(core, changed),
+            Pinned = { ListPinned(core).Select(entry => ModelReplyMapper.Map(core, entry)) },
+        },
+        cancellation);
+
+    private IEnumerable<Entry> ListPinned(SwarmCore? core) => store.Pins.List()
+        .Select(model => core?.View?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<Entry>()
+        .OrderBy(entry => entry.Model, StringComparer.Ordinal);
+
+    private long GetFreeBytes() => ledger.GetStatus().Where(status => status.AcceptsSlices)
+        .Sum(status => Math.Max(0, status.AvailableBytes + table.GetReclaimableBytes(status.Donation.Id)));
+
+    private Entry Check(SwarmCore core, string name, long freeBytes)
+    {
+        var model = ModelLookup.Find(core, name);
+        var entry = model.Entry;
+        if (store.Drain.Get() is not null)
+            throw Refuse("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");
+        if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
+            throw Refuse(
+                "declined", entry, "this node declines it. `weightswarm declined` shows the rule and how to remove it");
+        var missing = GetMissingBytes(core, entry);
+        if (missing == 0) return entry;
+        if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
+            throw Refuse("in-place", entry, "it is served from your own folder, which is never written to and lacks " +
+                $"some parts. `weightswarm restore {ShellQuoting.Quote(name)} DIR` gets a whole copy to add instead");
+        var promised = ListPinned(core).Where(other => other.ModelId != entry.ModelId)
+            .Sum(other => GetMissingBytes(core, other));
+        var available = Math.Max(0, freeBytes - promised);
+        return missing <= available ? entry : throw new ControlException(
+            ControlExit.NoSpace, "no-room",
+            $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and the donations have " +
+            $"{ByteSize.Format(available)} free. Donate more with " +
+            $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
+    }
+
+    // A running fetch has its space reserved already.
+    private static long GetMissingBytes(SwarmCore core, Entry entry) => Enumerable.Range(0, entry.Slices)
+        .Except(core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
+        .Except(core.Fetching.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices).Sum(entry.GetSliceBytes);
+
+    private string FormatDonateCommand(long moreBytes)
+    {
+        var roomiest = ledger.GetStatus().Where(status => status.AcceptsSlices).MaxBy(status => status.VolumeFreeBytes);
+        // The extra hundredth covers file system overhead.
+        var megabytes = ((roomiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100) / Megabyte + 2;
+        var path = roomiest is null ? "" : $" {ShellQuoting.Quote(roomiest.Donation.Path)}";
+        return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
+    }
+
+    private static ControlException Refuse(string code, Entry entry, string reason) =>
+        new(ControlExit.Refused, code, $"cannot pin {entry.Model}: {reason}");
+}

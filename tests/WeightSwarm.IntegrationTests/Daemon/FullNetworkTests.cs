@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Daemon;
+
+/// <summary>Networks with too little space, or too few nodes, for the copies that they want.</summary>
+public sealed partial class FullNetworkTests
+{
+    private const string Old = "org/old", New = "org/new";
+
+    [Fact]
+    public async Task FullNodes_MakeRoomForANewModel_OnceTheFounderAllowsIt()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 4, slice: "8MiB");
+        Assert.True((await swarm[0].AskAsync("network")).GetProperty("network").GetProperty("make_room").GetBoolean());
+        await swarm[0].AskAsync("network", "set", "--make-room", "off");
+        for (var node = 1; node < 4; node++) await swarm.DonateAsync(node, "7MiB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("old"), seed: 1, shards: 1, 4 * ModelFolder.MiB), Old);
+        await swarm.WaitForCopiesAsync(swarm[0], Old, 4);
+        var folder = ModelFolder.Create(swarm.At("new"), seed: 2, shards: 1, 4 * ModelFolder.MiB);
+        await swarm.AddAsync(0, folder, New);
+        await swarm.UntilAsync(
+            async () => (await swarm[0].RunAsync("health")).Json.TryGetProperty("space_needed_bytes", out var bytes)
+                && bytes.GetInt64() >= 3 * 4 * ModelFolder.MiB,
+            "health to ask for the space of three copies", New);
+
+        await swarm[0].AskAsync("network", "set", "--make-room", "on");
+
+        await swarm.WaitForCopiesAsync(swarm[0], New, 2);
+        await swarm.WaitForCopiesAsync(swarm[0], Old, 3);
+        await swarm[0].KillAsync();
+        await swarm[1].AskAsync("restore", New, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+    }
+
+    [Fact]
+    public async Task Drain_WithFewerNodesThanCopies_NamesAWayOutThatWorks()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, slice: "8MiB");
+        await swarm.DonateAsync(1, "100MB");
+        var added = await swarm.AddAsync(
+            0, ModelFolder.Create(swarm.At("old"), seed: 1, shards: 1, ModelFolder.MiB), Old);
+        Assert.True(added.GetProperty("space_needed_bytes").GetInt64() >= ModelFolder.MiB, added.ToString());
+        await swarm.WaitForCopiesAsync(swarm[1], Old, 2);
+
+        var advice = (await swarm[1].AskAsync("drain")).GetProperty("advice").ToString();
+
+        Assert.Contains($"cannot finish for {Old}", advice, StringComparison.Ordinal);
+        await swarm[0].AskAsync("network", "set", "--copies", SetCopies().Match(advice).Groups[1].Value);
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the drain to finish", Old);
+    }
+
+    [GeneratedRegex(@"network set --copies (\d+)")]
+    private static partial Regex SetCopies();
+}

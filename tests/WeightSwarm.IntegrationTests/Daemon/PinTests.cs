@@ -1,0 +1,41 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Daemon;
+
+/// <summary>An owner pins a model that the network needs no further copy of.</summary>
+public sealed partial class PinTests
+{
+    private const string Model = "org/model";
+
+    [Fact]
+    public async Task Pin_FetchesAWholeCopy_AndSurvivesARestart()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, slice: "1MiB");
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB);
+        var slices = (await swarm.AddAsync(0, folder, Model)).GetProperty("model").GetProperty("slices").GetInt32();
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
+        await swarm.DonateAsync(1, "2MB");
+
+        var refused = await swarm[1].RunAsync("pin", Model);
+        var remedy = DonateCommand().Match(refused.ErrorMessage);
+        Assert.True(remedy.Success, refused.ToString());
+        await swarm[1].AskAsync("donate", remedy.Groups[1].Value, remedy.Groups[2].Value);
+        await swarm[1].AskAsync("pin", Model);
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == slices, "a whole copy", Model);
+
+        await swarm[1].KillAsync();
+        await swarm[1].RestartAsync();
+        Assert.True(Assert.Single(await ListAsync(swarm[1], "pin")).GetProperty("pinned").GetBoolean());
+        Assert.Empty(await ListAsync(swarm[1], "unpin", Model));
+        await swarm[1].AskAsync("decline", "--name", "org/*");
+        Assert.Equal("declined", (await swarm[1].RunAsync("pin", Model)).ErrorCode);
+    }
+
+    private static async Task<List<JsonElement>> ListAsync(DaemonProcess node, params string[] command) =>
+        [.. (await node.AskAsync(command)).GetProperty("models").EnumerateArray()];
+
+    [GeneratedRegex(@"donate (\d+MB) ([^`]+)`")]
+    private static partial Regex DonateCommand();
+}
