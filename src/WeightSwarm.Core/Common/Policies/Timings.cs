@@ -70,7 +70,7 @@ public sealed record Timings
     public required long IntentTtlMs { get; init; }
     /// <summary>Backoff before retrying an abandoned replica deletion; the actual wait is 1 to 2 times this.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Extra delay per rank among a model slice's nodes before announcing a surplus deletion.</summary>
+    /// <summary>Maximum random delay before announcing a deletion that frees space.</summary>
     public required long ReleaseStepMs { get; init; }
     /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
     public required long ReleaseJitterMs { get; init; }
