@@ -38,7 +38,10 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         File.Delete(Path.Combine(folder, "notes", "empty"));
         var fingerprint = ModelFolder.Fingerprint(folder);
         await WaitForSlicesHeldAsync(swarm, others + Slices - ShardMiB, model);
-        Assert.Contains(Second, await GetWarningsAsync(swarm), StringComparison.Ordinal);
+        // A replaced file of the same size is named only once it has been read again.
+        await swarm.UntilAsync(
+            async () => (await GetWarningsAsync(swarm)).Contains(Second, StringComparison.Ordinal),
+            $"a warning about {Second}", model, _timeout);
         Assert.Contains("folder-changed", await swarm.GetProblemsAsync(0));
 
         // The other copy is still served, and the modified file is not.

@@ -54,6 +54,7 @@ public sealed class InPlaceTests
         var folder = ModelFolder.Create(swarm.At("model"), seed: 4, shards: 2, 2 * ModelFolder.MiB);
         var added = await swarm.AddAsync(0, folder, Model);
         var slices = added.GetProperty("model").GetProperty("slices").GetInt32();
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         Directory.Move(folder, swarm.At("away"));
         await WaitForSlicesHeldAsync(swarm, 0);
         await swarm.UntilAsync(

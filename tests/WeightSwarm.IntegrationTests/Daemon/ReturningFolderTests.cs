@@ -31,7 +31,9 @@ public sealed class ReturningFolderTests
         // The partial copy does not prevent the donation from ending.
         await swarm.DonateAsync(0, "0");
         await swarm[0].WaitForLogAsync($"(served from {folder})");
-        Assert.Empty((await swarm[0].AskAsync("donations")).GetProperty("donations").EnumerateArray());
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("donations")).GetProperty("donations").GetArrayLength() == 0,
+            "the donation to end");
         Assert.Equal(slices, await Swarm.CountSlicesAsync(swarm[0]));
 
         Task WaitForSlicesHeldAsync(Func<int, bool> condition, string description) =>

@@ -72,7 +72,7 @@ public sealed class SliceTests
             var donation = (await swarm[node].AskAsync("donations")).GetProperty("donations")[0];
             var files = Directory.EnumerateFiles(swarm.GetDonation(node), "*", SearchOption.AllDirectories)
                 .Select(path =>
-                    (Path: path, Bytes: WeightSwarm.Node.Platform.Linux.FileMetadata.Read(path)!.AllocatedBytes))
+                    (Path: path, Bytes: WeightSwarm.Node.Platform.Linux.FileMetadata.Read(path)?.AllocatedBytes ?? 0))
                 .ToList();
             Assert.InRange(donation.GetProperty("used_bytes").GetInt64(), 0, Quota);
             Assert.True(

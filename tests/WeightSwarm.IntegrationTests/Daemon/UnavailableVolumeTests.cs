@@ -59,7 +59,8 @@ public sealed class UnavailableVolumeTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await AddAsync(swarm);
-        await swarm[1].KillAsync();
+        // A kill could interrupt the update of the donation's marker, which leaves the backup valid for one more run.
+        await swarm[1].TerminateAsync(TimeSpan.FromSeconds(30));
         await CopyAsync(swarm[1].State, swarm.At("backup"));
         // A later run loses one file, which the backup still lists.
         await swarm[1].RestartAsync();

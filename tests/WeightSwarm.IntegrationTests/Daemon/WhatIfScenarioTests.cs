@@ -1,3 +1,4 @@
+using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
@@ -11,12 +12,17 @@ public sealed class WhatIfScenarioTests
     public async Task WhatIf_PredictsTheActualOutcome()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 2);
-        for (var n = 1; n < 4; n++) await swarm.DonateAsync(n, "100MB");
+        // One donor at first, because two could both finish so small a copy.
+        await swarm.DonateAsync(3, "100MB");
         var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
-        await swarm.WaitForCopiesAsync(swarm[3], Model, 2);
+        foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, Model, 2);
+        for (var n = 1; n < 3; n++) await swarm.DonateAsync(n, "100MB");
+        await swarm.UntilAsync(
+            async () => GetWorstCase((await AskLeaveAsync()).GetProperty("models")[0], "copies_repaired") == 2,
+            "the new donations to be known", Model);
 
-        var leave = await swarm[3].AskAsync("plan", "--what-if", $"leave {swarm[0].Id}");
+        var leave = await AskLeaveAsync();
         var model = leave.GetProperty("models")[0];
         Assert.Equal((2, 1, 2), (
             model.GetProperty("copies_now").GetInt32(), GetWorstCase(model, "copies"),
@@ -32,8 +38,10 @@ public sealed class WhatIfScenarioTests
 
         await swarm[0].KillAsync();
         await swarm.WaitForCopiesAsync(swarm[3], Model, 2);
+
+        Task<JsonElement> AskLeaveAsync() => swarm[3].AskAsync("plan", "--what-if", $"leave {swarm[0].Id}");
     }
 
-    private static long GetWorstCase(System.Text.Json.JsonElement reply, string name) =>
+    private static long GetWorstCase(JsonElement reply, string name) =>
         reply.GetProperty("worst").GetProperty(name).GetInt64();
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -96,8 +97,10 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         Assert.True(
             donation.GetProperty("used_bytes").GetInt64() <= donation.GetProperty("quota_bytes").GetInt64(),
             donation.GetRawText());
-        var files = new DirectoryInfo(_disk.At("donation")).EnumerateFiles("*", SearchOption.AllDirectories);
-        Assert.InRange(files.Sum(file => file.Length), 1, donation.GetProperty("quota_bytes").GetInt64());
+        // The marker's temporary file may be listed and then renamed.
+        var files = Directory.EnumerateFiles(_disk.At("donation"), "*", SearchOption.AllDirectories);
+        Assert.InRange(
+            files.Sum(path => FileMetadata.Read(path)?.Bytes ?? 0), 1, donation.GetProperty("quota_bytes").GetInt64());
     }
 
     private static async Task<long> GetUsedBytesAsync(DaemonProcess node) =>

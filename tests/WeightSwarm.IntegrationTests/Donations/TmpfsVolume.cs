@@ -31,7 +31,8 @@ internal sealed class TmpfsVolume : IDisposable
 
     internal void Unmount()
     {
-        Run("umount", Folder);
+        // Lazily, because a daemon or a failing test may have a file open.
+        Run("umount", "--lazy", Folder);
         _isMounted = false;
     }
 
@@ -39,8 +40,7 @@ internal sealed class TmpfsVolume : IDisposable
 
     public void Dispose()
     {
-        // Unmount lazily, because a failing test may still have files open.
-        if (_isMounted) Run("umount", "--lazy", Folder);
+        if (_isMounted) Unmount();
         Directory.Delete(Folder);
     }
 

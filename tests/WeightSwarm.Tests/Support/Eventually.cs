@@ -31,6 +31,13 @@ public static class Eventually
         }
     }
 
+    /// <summary>Blocks until a cheap condition holds, and fails the test if the deadline passes first.</summary>
+    public static void TrueBlocking(Func<bool> condition, TimeSpan deadline, Func<string> describe)
+    {
+        if (!SpinWait.SpinUntil(condition, deadline))
+            Assert.Fail($"timed out after {deadline.TotalSeconds:0.#} s; current state: {describe()}");
+    }
+
     /// <summary>Yields 0, 1, 2, … once per period until cancelled. Drives background work while a test waits.</summary>
     public static async IAsyncEnumerable<int> Every(
         TimeSpan period, [EnumeratorCancellation] CancellationToken cancellation)

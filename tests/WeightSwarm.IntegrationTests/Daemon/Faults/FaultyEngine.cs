@@ -17,12 +17,13 @@ internal sealed class FaultyEngineFactory(Faults faults) : ITorrentEngineFactory
 
 /// <summary>
 /// Wraps the real engine and injects disk faults. As the engine contract requires, a failed write is reported once and
-/// stops the torrent until it is added again.
+/// stops the torrent until it is added again. The real engine is never asked for the piece, because the daemon's folder
+/// scan would find it on disk and keep it.
 /// </summary>
 internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorrentEngine
 {
     private readonly ConcurrentDictionary<string, AddedTorrent> _torrents = new();
-    private readonly ConcurrentDictionary<string, long> _stopped = new();
+    private readonly ConcurrentDictionary<string, bool> _stopped = new();
 
     private sealed record AddedTorrent(Metainfo Metainfo, string Folder, long Addition);
 
@@ -33,25 +34,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         var all = Channel.CreateUnbounded<TorrentEvent>();
         faults.InjectEvent = torrentEvent => all.Writer.TryWrite(torrentEvent);
         var reading = PumpAsync(all.Writer, cancellation);
-        await foreach (var torrentEvent in all.Reader.ReadAllAsync(cancellation))
-        {
-            if (torrentEvent is not PieceVerified piece)
-            {
-                yield return torrentEvent;
-                continue;
-            }
-            if (IsStopped(piece)) continue;
-            // A late event from a torrent that has since been removed does not count as a write.
-            if (faults.Write == WriteFault.None || !_torrents.TryGetValue(piece.Key, out var torrent)
-                || torrent.Addition != piece.AdditionId)
-            {
-                yield return torrentEvent;
-                continue;
-            }
-            _stopped[piece.Key] = piece.AdditionId;
-            faults.CountWrite();
-            yield return CreateFileError(piece, torrent);
-        }
+        await foreach (var torrentEvent in all.Reader.ReadAllAsync(cancellation)) yield return torrentEvent;
         await reading;
     }
 
@@ -70,9 +53,15 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public async Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation)
     {
-        var key = await engine.AddAsync(spec, cancellation);
-        if (Metainfo.Parse(spec.Metainfo.ToArray()).Metainfo is { } metainfo)
-            _torrents[key] = new AddedTorrent(metainfo, spec.SaveFolder, spec.AdditionId);
+        var torrent = new AddedTorrent(
+            Metainfo.Parse(spec.Metainfo.ToArray()).Metainfo!, spec.SaveFolder, spec.AdditionId);
+        var fault = faults.Write;
+        var failed = fault == WriteFault.None ? null : FindMissingPiece(spec.PiecePriorities, spec.VerifiedPieces);
+        var key = await engine.AddAsync(
+            failed is null ? spec : spec with { PiecePriorities = new byte[spec.PiecePriorities.Length] },
+            cancellation);
+        _torrents[key] = torrent;
+        if (failed is { } piece) FailWrite(key, piece, fault);
         return key;
     }
 
@@ -91,9 +80,15 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         throw fault();
     }
 
-    public Task SetPiecePrioritiesAsync(
-        string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation) =>
-        engine.SetPiecePrioritiesAsync(key, priorities, cancellation);
+    public async Task SetPiecePrioritiesAsync(
+        string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation)
+    {
+        if (_stopped.ContainsKey(key)) return;
+        if (faults.Write is not WriteFault.None and var fault
+            && await engine.GetPiecesAsync(key, cancellation) is { } present
+            && FindMissingPiece(priorities, present) is { } piece) FailWrite(key, piece, fault);
+        else await engine.SetPiecePrioritiesAsync(key, priorities, cancellation);
+    }
 
     public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
         engine.SetPieceDeadlineAsync(key, piece, deadline, cancellation);
@@ -158,20 +153,26 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public ValueTask DisposeAsync() => engine.DisposeAsync();
 
-    private bool IsStopped(PieceVerified piece) =>
-        _stopped.TryGetValue(piece.Key, out var addition) && addition == piece.AdditionId;
-
-    private TorrentFileError CreateFileError(PieceVerified piece, AddedTorrent torrent)
+    private static int? FindMissingPiece(ReadOnlyMemory<byte> priorities, IReadOnlyList<bool> present)
     {
-        var metainfo = torrent.Metainfo;
-        var file = Path.Combine(torrent.Folder, metainfo.Name, metainfo.Files[metainfo.GetFileIndex(piece.Piece)].Path);
-        var isFull = faults.Write == WriteFault.NoSpace;
-        return new TorrentFileError(
-            piece.Key, file, isFull ? "No space left on device" : "Input/output error", isFull)
-        {
-            AdditionId = piece.AdditionId,
-            IsDiskError = !isFull,
-            Errno = isFull ? 28 : 5, // ENOSPC, EIO
-        };
+        for (var piece = 0; piece < priorities.Length; piece++)
+            if (priorities.Span[piece] > 0 && !present.ElementAtOrDefault(piece)) return piece;
+        return null;
+    }
+
+    private void FailWrite(string key, int piece, WriteFault fault)
+    {
+        var (metainfo, folder, addition) = _torrents[key];
+        var file = Path.Combine(folder, metainfo.Name, metainfo.Files[metainfo.GetFileIndex(piece)].Path);
+        var isFull = fault == WriteFault.NoSpace;
+        _stopped[key] = true;
+        faults.CountWrite();
+        faults.InjectEvent!(
+            new TorrentFileError(key, file, isFull ? "No space left on device" : "Input/output error", isFull)
+            {
+                AdditionId = addition,
+                IsDiskError = !isFull,
+                Errno = isFull ? 28 : 5, // ENOSPC, EIO
+            });
     }
 }

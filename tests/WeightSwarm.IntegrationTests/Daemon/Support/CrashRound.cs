@@ -80,7 +80,8 @@ internal sealed class CrashRound : IAsyncDisposable
         _output.WriteLine(
             $"kill {number}: {operation}, {moment}; verified {down.Verified.Count}, trash {down.Trash.Count}, " +
             $"suspect {down.Suspect.Count}; {unrecorded} bytes in incomplete slices, {excess} excess bytes");
-        await RepairAsync();
+        // One time in three, the corruption is still there at the next kill.
+        if (_corrupted.Count > 0 && _random.Next(3) != 0) await RepairAsync();
     }
 
     /// <summary>Kills the seeder and checks that the originals can be restored from the two donors.</summary>
@@ -88,6 +89,7 @@ internal sealed class CrashRound : IAsyncDisposable
     {
         await ResumeDonationAsync();
         await Donor.AskAsync("drain", "cancel");
+        if (_corrupted.Count > 0) await RepairAsync();
         foreach (var model in _models.Keys) await Swarm.WaitForCopiesAsync(Seeder, model, 2);
         await Seeder.KillAsync();
         foreach (var (name, model) in _models)
@@ -198,8 +200,9 @@ internal sealed class CrashRound : IAsyncDisposable
         await Swarm.WaitForPeersAsync(Victim, 2);
 
         var received = await Victim.GetReceivedBytesAsync();
-        var now = await GetHeldAsync(Victim);
-        now.UnionWith(await GetHeldAsync(Victim, Victim, claims: true));
+        // Claims first, so that a slice that completes between the two queries is in one of them.
+        var now = await GetHeldAsync(Victim, Victim, claims: true);
+        now.UnionWith(await GetHeldAsync(Victim));
         var fetched = now.Union(_corrupted).Union(down.Suspect).Except(down.Complete.Except(_corrupted));
         var missing = fetched.Sum(
             slice => GetSliceBytes(slice) - (_corrupted.Contains(slice) ? 0 : intactBytes[slice]));
@@ -216,10 +219,9 @@ internal sealed class CrashRound : IAsyncDisposable
     private bool WasReleased(SliceName slice, int from) => Victim.Log.IndexOf(
         $"{slice.Model}: released slice {slice.Slice} ", from, StringComparison.Ordinal) >= 0;
 
-    /// <summary>Two times in three, waits for corrupted slices to be found and repaired before the next kill.</summary>
+    /// <summary>Waits for the corrupted slices to be found and repaired.</summary>
     private async Task RepairAsync()
     {
-        if (_corrupted.Count == 0 || _random.Next(3) == 0) return;
         await Swarm.UntilAsync(
             async () =>
             {

@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
@@ -25,13 +27,17 @@ internal static class ModelFolder
         Directory.CreateDirectory(Path.GetDirectoryName(full)!);
         var random = new Random(seed);
         var block = new byte[Math.Min(bytes, MiB)];
-        using var file = File.Create(full);
-        for (var left = bytes; left > 0; left -= block.Length)
-        {
-            if (left < block.Length) block = new byte[left];
-            random.NextBytes(block);
-            file.Write(block);
-        }
+        using (var file = File.Create(full))
+            for (var left = bytes; left > 0; left -= block.Length)
+            {
+                if (left < block.Length) block = new byte[left];
+                random.NextBytes(block);
+                file.Write(block);
+            }
+        // A process that another test is starting shares the descriptor until its exec, and `add` would see a writer.
+        using var written = File.OpenHandle(full);
+        Eventually.TrueBlocking(
+            () => LinuxFiles.HasWriter(written) != true, TimeSpan.FromSeconds(30), () => $"{full} has a writer");
         return full;
     }
 
