@@ -275,6 +275,8 @@ public sealed class GossipRecordSet
         if (record.Kind == RecordKind.Charter)
         {
             Charter = RecordBodyCodec.MapCharter(record);
+            // Records that arrived before the rules were given the default allowance for clock skew.
+            _table.ShiftExpiries(Charter.Policy.Timings.ClockSkewMs - ClockSkewMs);
             Timings = Charter.Policy.Timings;
         }
         if (record.Kind != RecordKind.Proposal) return;

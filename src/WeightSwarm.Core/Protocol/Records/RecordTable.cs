@@ -65,6 +65,16 @@ internal sealed class RecordTable(ulong salt)
         }
     }
 
+    /// <summary>Moves the expiry of every record that has one, in milliseconds; negative is earlier.</summary>
+    public void ShiftExpiries(long byMs)
+    {
+        if (byMs == 0 || NextExpiryMs == long.MaxValue) return;
+        for (var slot = 0; slot < Count; slot++)
+            if (_endsMs[slot] != long.MaxValue)
+                _endsMs[slot] += byMs;
+        NextExpiryMs += byMs;
+    }
+
     /// <summary>Stores a record and returns the one that it replaces, if any.</summary>
     public Record? Put(Record record, long endsMs)
     {

@@ -189,6 +189,17 @@ public sealed class GossipRecordSetTests
         Assert.Null(_set.Find(record.Id));
     }
 
+    [Fact]
+    public void Expire_ARecordThatArrivedBeforeTheCharter_UsesTheNetworksClockSkew()
+    {
+        var record = NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Minute);
+        _set.Offer(record, Now);
+        _set.Offer(Charter(Founder, Policy.Default with { Timings = Timings.Drill }), Now);
+        var end = Minute + Timings.Drill.ClockSkewMs;
+        Assert.Empty(_set.Expire(Now.Plus(end - 1)));
+        Assert.Equal([record.Id], _set.Expire(Now.Plus(end)).Select(r => r.Id));
+    }
+
     [Theory]
     [InlineData(365)]
     [InlineData(-365)]
