@@ -71,8 +71,12 @@ internal static class GossipScenarios
 
     private static async Task SetUpAsync(ITestbed testbed, int nodes)
     {
-        for (var node = 0; node < nodes; node++) await testbed.JoinAsync(node);
-        foreach (var holder in new[] { 0, 3 }) await testbed.AddAsync(holder);
+        int[] holders = [0, 3, 1];
+        // The other nodes join afterwards, because a race for the first copies can leave a surplus.
+        foreach (var holder in holders) await testbed.JoinAsync(holder);
+        foreach (var holder in holders[..2]) await testbed.AddAsync(holder);
+        await WaitForAllAsync(testbed, "the first copies", holders, s => s.Copies >= TestbedSettings.Copies);
+        foreach (var node in Enumerable.Range(0, nodes).Except(holders)) await testbed.JoinAsync(node);
         await WaitForAllAsync(testbed, "all copies", Enumerable.Range(0, nodes),
             s => s.Online.Count == nodes - 1 && s.Copies >= TestbedSettings.Copies);
     }

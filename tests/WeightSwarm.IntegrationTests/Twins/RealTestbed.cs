@@ -125,7 +125,11 @@ internal sealed class RealTestbed : IPlannerTestbed
     public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.True(
         condition, _timeout,
         () => "timed out waiting for " +
-        $"{what}\n{string.Join('\n', _machines.Select(m => $"== {m.Key}\n{m.Value.Daemon.LogTail}"))}");
+        $"{what}\n{string.Join('\n', _machines.Select(m => $"== {m.Key}\n{Describe(m.Value)}"))}");
+
+    private static string Describe(Machine machine) => !machine.Daemon.IsRunning ? machine.Daemon.LogTail
+        : $"{machine.Daemon.LogTail}\n{machine.Control.Plan(new PlanRequest())}\n" +
+            $"{machine.Control.Status(new StatusRequest())}\n{machine.Control.Peers(new PeersRequest())}";
 
     public async ValueTask DisposeAsync()
     {

@@ -102,8 +102,14 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
     public async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
         for (var started = _world.NowMs; !await condition(); _world.RunFor(StepMs))
-            Assert.True(_world.NowMs - started < MaxMs, $"the simulation timed out waiting for {what}");
+            if (_world.NowMs - started >= MaxMs)
+                Assert.Fail(
+                    $"the simulation timed out waiting for {what}\n{string.Join('\n', _world.Live.Select(Describe))}");
     }
+
+    private static string Describe(SimNode node) =>
+        $"node {node.Number} knows {node.Core.Nodes.Count} nodes and has {node.Core.Peers.Count()} peers; " +
+        $"{node.Core.DegradedReason}; {string.Join("; ", node.Core.Plan.Steps.Select(step => step.Reason).Distinct())}";
 
     public ValueTask DisposeAsync()
     {
