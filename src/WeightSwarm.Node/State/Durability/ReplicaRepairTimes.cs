@@ -22,7 +22,4 @@ internal static class ReplicaRepairTimes
         : copies == target - 1 ? 2.5
         : 2 * copies <= target ? 0.8
         : 1.3;
-
-    /// <summary>The repair time when no node can make a replica.</summary>
-    public static double Never(int copies) => double.PositiveInfinity;
 }

@@ -16,7 +16,7 @@ public sealed class ModelLossEstimatorTests
     }
 
     private static double ComputeChainLoss(int copies, bool repaired) => new ReplicaLossMarkovChain(
-        Lifetime, repaired ? k => ReplicaRepairTimes.GetMeanDays(3, k) : ReplicaRepairTimes.Never, Math.Max(3, copies))
+        Lifetime, k => repaired ? ReplicaRepairTimes.GetMeanDays(3, k) : double.PositiveInfinity, Math.Max(3, copies))
         .ComputeLossWithin(copies, 365);
 
     private static SwarmFixture CreateSwarm(int copies, int slices, int others)
@@ -42,8 +42,20 @@ public sealed class ModelLossEstimatorTests
         ComputeLoss(CreateSwarm(3, 1, 1).BehindNat(usesRelays: true, 1, 2, 3, 4).Server(9, relays)), 1e-12);
 
     [Fact]
-    public void WholeCopies_AreAsSafeWhateverTheModelsSize() =>
-        Assert.Equal(ComputeChainLoss(3, true), ComputeLoss(CreateSwarm(3, 400, 1)), 1e-12);
+    public void WholeCopies_AreOneGroupWhateverTheNumberOfSlices() =>
+        Assert.Equal(ComputeChainLoss(3, true), ComputeLoss(CreateSwarm(3, 40, 1)), 1e-12);
+
+    [Fact]
+    public void LargeModel_IsAtRiskForAsLongAsItTakesToCopy()
+    {
+        var swarm = new SwarmFixture().With(SwarmFixture.Model(0, 400, 1L << 30)).Nodes(1, 4);
+        for (var node = 1; node <= 3; node++) swarm.Holds(node, [.. Enumerable.Range(0, 400)]);
+
+        // One holder needs six days to upload 400 GiB.
+        var expected = new ReplicaLossMarkovChain(Lifetime, k => ReplicaRepairTimes.GetMeanDays(3, k) + 6.0 / k, 3);
+        Assert.Equal(expected.ComputeLossWithin(3, 365), ComputeLoss(swarm), 1e-12);
+        Assert.True(ComputeLoss(swarm) > 10 * ComputeChainLoss(3, true));
+    }
 
     [Fact]
     public void SlicesOnDifferentNodes_GiveProbabilityOfLosingAny()

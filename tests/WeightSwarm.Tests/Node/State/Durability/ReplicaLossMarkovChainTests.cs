@@ -16,7 +16,7 @@ public sealed class ReplicaLossMarkovChainTests
     [InlineData(64, 1000, 365)]
     public void LossWithin_WithoutRepair_IsProbabilityThatAllCopiesDie(int copies, double lifetime, double days)
     {
-        var chain = new ReplicaLossMarkovChain(lifetime, ReplicaRepairTimes.Never, copies);
+        var chain = new ReplicaLossMarkovChain(lifetime, _ => double.PositiveInfinity, copies);
         var closed = Math.Pow(-Expm1(-days / lifetime), copies);
         AssertNear(closed, chain.ComputeLossWithin(copies, days), 1e-9);
     }
