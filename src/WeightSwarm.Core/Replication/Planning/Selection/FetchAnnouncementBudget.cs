@@ -14,8 +14,11 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal sealed class FetchAnnouncementBudget
 {
-    /// <summary>The most fetches that throughput can justify. Each may be a torrent with its own peers.</summary>
-    public const int MaxClaims = 64;
+    /// <summary>
+    /// The most fetches that throughput can justify, and as many again for last replicas. Each may be a torrent with
+    /// its own peers.
+    /// </summary>
+    public const int MaxClaims = 32;
 
     private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
     private const int SmallClaimsPerClaim = 4;

@@ -60,8 +60,8 @@ public sealed class FetchAnnouncementBudgetTests
     [InlineData(7, 7, false, GiB, 7)]
     [InlineData(7, 7, true, GiB, 1)]
     [InlineData(0, 0, false, GiB, 1)]
-    [InlineData(1, 40, false, GiB / 1000, 40)]
-    [InlineData(1, 900, false, GiB / 1000, 64)]
+    [InlineData(1, 24, false, GiB / 1000, 24)]
+    [InlineData(1, 900, false, GiB / 1000, 32)]
     public void TryOpen_MeasuredThroughput_RaisesTheLimit(
         int gibPerMinute, int slicesPerMinute, bool breakerOpen, long sliceBytes, int expected)
     {
