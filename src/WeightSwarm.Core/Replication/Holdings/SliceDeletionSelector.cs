@@ -92,11 +92,14 @@ internal sealed class SliceDeletionSelector(
             .Where(key => replication.GetReleasable(key.Model).Contains(key.Slice))
             // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
             .Where(key => demand.Reason != SliceDeletionReason.LowSpace || reader.FindModel(key.Model) is not null)
-            .Select(key => (Key: key, Copies: reader.Read(key.Model, key.Slice) is { } facts
-                ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue))
-            .OrderBy(c => replication.Pinned.Contains(c.Key.Model))
+            .Select(key => (Key: key, Facts: reader.Read(key.Model, key.Slice)))
+            // A deadline needs no proofs, so even a pinned slice goes before the only copy of another.
+            .OrderBy(c => demand.DeadlineUnixMs is not null && c.Facts is not { Holders.IsEmpty: false })
+            .ThenBy(c => replication.Pinned.Contains(c.Key.Model))
             .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
-            .ThenByDescending(c => c.Copies).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
+            .ThenByDescending(c => c.Facts is { } facts
+                ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue)
+            .ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
         var wanted = demand.Bytes;
         foreach (var (key, _) in candidates)
         {

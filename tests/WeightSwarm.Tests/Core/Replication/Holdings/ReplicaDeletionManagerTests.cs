@@ -292,16 +292,40 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Empty(_bench.Core.Releases);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Shrink_SparesAPinnedModel_UnlessADeadlineWouldDeleteAnOnlyCopy(bool hasDeadline)
+    {
+        var unique = PublishOtherModel().ModelId;
+        _bench.Handle(new CoreInput.SlicesHeld(unique, SliceSet.All(4), InPlace: false));
+        _bench.Handle(new CoreInput.PinsChanged([Model]));
+        Start(2, 3);
+
+        _bench.Handle(new CoreInput.ReleaseDemanded([new FreeUpSpaceRequest(
+            "/donation", SliceDeletionReason.Shrink, _entry.Bytes, hasDeadline ? _bench.Now.UnixMs + 60_000 : null,
+            new[] { Model, unique }.ToImmutableSortedDictionary(model => model, _ => SliceSet.All(4)))]));
+        Advance(2 * _timings.PlanMs);
+
+        Assert.Equal(Enumerable.Repeat(hasDeadline ? Model : unique, 4), _bench.Core.Releases.Select(r => r.Model));
+    }
+
+    private Entry PublishOtherModel()
+    {
+        var other = TestRecords.EntryValue("org/new") with { ModelId = Hash256.Compute("new"u8) };
+        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(
+            TestRecords.Founder, RecordKind.Entry, other.ModelId.ToArray(), RecordBodyCodec.MapEntry(other),
+            _timings.LeaseTtlMs)));
+        return other;
+    }
+
     /// <summary>This node is full of a model with four copies. Peer 2 alone holds a new one.</summary>
     private Entry StartFullNetwork()
     {
         var policy = _bench.Core.Charter!.Policy with { MakesRoom = true };
         _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
         Start(2, 3, 4);
-        var added = TestRecords.EntryValue("org/new") with { ModelId = Hash256.Compute("new"u8) };
-        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(
-            TestRecords.Founder, RecordKind.Entry, added.ModelId.ToArray(), RecordBodyCodec.MapEntry(added),
-            _timings.LeaseTtlMs)));
+        var added = PublishOtherModel();
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
         {
             Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
