@@ -73,6 +73,14 @@ internal static class BenchList
             {Folder}
             {Json}
             """, ModelsBench.Run),
+        ["outage"] = new("real daemons with default timers recover after a third of them are killed; needs root", $"""
+              --nodes N         number of daemons, 9 to 200 (30)
+              --models N        number of models, of 1, 4, 16 and 48 parts in turn (20)
+              --seed N          chooses the daemons that are killed (1)
+              --cut SECONDS     fails if a phase takes longer (3600)
+            {Folder}
+            {Json}
+            """, OutageBench.Run),
         ["planner"] = new("the cost of planning", """
               takes the options of BenchmarkDotNet, such as --list flat and --filter '*Candidate*' (all)
             """, RunPlanner),
