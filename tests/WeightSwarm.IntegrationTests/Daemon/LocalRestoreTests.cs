@@ -16,8 +16,8 @@ public sealed class LocalRestoreTests
         var folder = ModelFolder.Create(swarm.At("model"), seed: 3, shards: 3, ShardBytes);
         await swarm.AddAsync(0, folder, Model);
         await swarm.DonateAsync(1, "100MB");
-        await swarm.DonateAsync(2, "4MB");
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
+        await swarm.DonateAsync(2, "4MB");
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[2]) >= 2, "a partial copy", Model);
 
         Assert.Equal(0ul, (await RestoreAsync(swarm, 0, "in-place")).BytesFetched);

@@ -53,7 +53,8 @@ public sealed class SliceReleaseTests
         await using var swarm = await Swarm.StartAsync(4, copies: 2, slice: "2MiB");
         await swarm.DonateAsync(1, "64MiB");
         await AddAndReplicateAsync(swarm, copies: 2);
-        for (var node = 2; node < 4; node++) await swarm.DonateAsync(node, "64MiB");
+        // Too small for a whole copy, which would make the kept slices surplus.
+        for (var node = 2; node < 4; node++) await swarm.DonateAsync(node, "20MiB");
         await using var monitor = MonitorCopies(swarm[0], minCopies: 2);
 
         const int quota = 11 * MiB;

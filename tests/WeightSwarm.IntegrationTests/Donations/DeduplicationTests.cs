@@ -48,6 +48,11 @@ public sealed class DeduplicationTests
         client.DefaultRequestHeaders.Range = new(0, 1000);
         await client.GetByteArrayAsync("/org/m2/resolve/main/weights2.bin");
         Assert.Equal([2, 2], GetWeightFiles(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
+        await swarm.UntilAsync(
+            async () => (await HeldSlices.GetAsync(swarm[Donor], "org/m2", swarm[Donor])).Count == 1,
+            "the slice to be held", "org/m2");
+        // Beside a whole copy, the slice would be trimmed as a fragment.
+        await swarm[0].AskAsync("unshare", "org/m2");
 
         await swarm[Donor].AskAsync("unshare", "org/m1");
         await swarm.UntilAsync(

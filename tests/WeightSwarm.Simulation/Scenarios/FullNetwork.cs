@@ -27,13 +27,16 @@ internal sealed class FullNetwork(string name, bool makesRoom, bool pins) : Real
             foreach (var node in world.Nodes.Where(node => node.Disk.Has(first.ModelId, 0)))
                 node.Handle(new CoreInput.PinsChanged([first.ModelId]), EventKind.Verified);
         var added = world.AddModel(0, 3, Slices, SliceBytes);
-        var expected = !makesRoom ? (5, 5, 1) : pins ? (5, 3, 3) : (4, 4, 3);
+        // Eleven copies fit. Without pins, timing decides which of the three models is left with three.
+        (int, int, int)[] expected = !makesRoom ? [(5, 5, 1)] : pins ? [(5, 3, 3)] : [(4, 4, 3), (4, 3, 4), (3, 4, 4)];
         (int, int, int) Count() => (CountCopies(world, first), CountCopies(world, second), CountCopies(world, added));
         figures["s to share the space"] = world.RunUntil(
-            $"copies {expected}", 3 * Day, Minute, () => Count() == expected, () => $"copies {Count()}") / Second;
+            $"copies {expected[0]}", 3 * Day, Minute, () => expected.Contains(Count()), () => $"copies {Count()}")
+            / Second;
+        var settled = Count();
         AssertNoFetchActivity(world, 3 * Day);
         figures["slices given up"] = world.Releases.Released.Proven;
-        if (Count() != expected || world.Releases.Released != ((expected.Item3 - 1) * Slices, 0))
+        if (Count() != settled || world.Releases.Released != ((settled.Item3 - 1) * Slices, 0))
             throw new ScenarioFailedException($"copies {Count()} after {world.Releases.Released} releases");
     }
 
