@@ -15,4 +15,8 @@ internal static class SizeQuantiser
         var power = 1L << BitOperations.Log2((ulong)bytes);
         return bytes - power >= power >> 1 ? power + (power >> 1) : power;
     }
+
+    /// <summary>Returns the largest size that is rounded to the same step as <paramref name="bytes"/>.</summary>
+    public static long GetUpperBound(long bytes) =>
+        bytes < 2 ? Quantise(bytes) : Quantise(bytes) - 1 + (1L << BitOperations.Log2((ulong)bytes) >> 1);
 }

@@ -8,9 +8,8 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>A model that this node cannot hand over, because too few other nodes can hold it.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">The number of replicas that must remain elsewhere.</param>
-/// <param name="Copies">The fewest replicas that any of the blocked slices has elsewhere.</param>
 /// <param name="ReachableTarget">The highest target at which the handover would finish; 0 if there is none.</param>
-public sealed record DrainObstacle(Entry Entry, int Target, int Copies, int ReachableTarget)
+public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
 {
     /// <summary>Lists the donated models with a slice that is below its target and that no node can take.</summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
@@ -28,11 +27,21 @@ public sealed record DrainObstacle(Entry Entry, int Target, int Copies, int Reac
                     && !placement.HasCandidate(model, s.Slice))
                 .Select(s => s.Facts).ToList();
             if (blocked.Count > 0)
-                obstacles.Add(new DrainObstacle(
-                    model.Entry, blocked[0].Target, blocked.Min(facts => facts.Holders.Count(holder => holder.Counts)),
-                    blocked.Min(GetReachableTarget)));
+                obstacles.Add(new DrainObstacle(model.Entry, blocked[0].Target, blocked.Min(GetReachableTarget)));
         }
         return obstacles;
+    }
+
+    /// <summary>
+    /// Returns the fewest replicas that any donated slice has on other online nodes, whether or not its handover is
+    /// blocked. A deadline that passed now would leave that many.
+    /// </summary>
+    public static int CountFewestOtherCopies(SwarmView view, Instant now)
+    {
+        var reader = new ReplicaDeletionInputsReader(view, view.Self, now);
+        return view.Watched.SelectMany(model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
+                .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
+            .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();
     }
 
     private static bool Holds(ModelReplicationSnapshot model, SliceFetchAnnouncement claim) =>

@@ -11,7 +11,8 @@ internal static class DrainAdvice
     public static IReadOnlyList<string> Build(SwarmView? view, bool isFounder, Instant now)
     {
         if (view is null || DrainObstacle.Find(view, now) is not [var first, ..] obstacles) return [];
-        var (copies, reachable) = (obstacles.Min(o => o.Copies), obstacles.Min(o => o.ReachableTarget));
+        var copies = DrainObstacle.CountFewestOtherCopies(view, now);
+        var reachable = obstacles.Min(o => o.ReachableTarget);
         var names = SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
         List<string> advice =
         [
@@ -23,8 +24,8 @@ internal static class DrainAdvice
             advice.Add($"To finish with fewer copies, {(isFounder ? "run" : "ask the founder to run")} " +
                 string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)));
         advice.Add("To leave without waiting, run `weightswarm drain --deadline 1h`. " + (copies == 0
-            ? "That deletes the only available copy of some parts"
-            : $"That leaves some parts with {Plural.Format(copies, "copy", "copies")}"));
+            ? "That can delete the only available copy of some parts"
+            : $"That can leave some parts with {Plural.Format(copies, "copy", "copies")}"));
         return advice;
     }
 

@@ -81,7 +81,9 @@ internal sealed class PinHandler(
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
             throw Refuse("in-place", entry, "it is served from your own folder, which is never written to and lacks " +
                 $"some parts. `weightswarm restore {ShellQuoting.Quote(name)} DIR` gets a whole copy to add instead");
-        var promised = ListPinned(core).Where(other => other.ModelId != entry.ModelId)
+        // A pin on a model that has left the catalogue fetches nothing.
+        var promised = ListPinned(core)
+            .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
         return missing <= available ? entry : throw new ControlException(

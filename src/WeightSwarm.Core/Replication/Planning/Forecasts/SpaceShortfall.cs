@@ -18,6 +18,7 @@ public static class SpaceShortfall
     {
         var counter = new SliceReplicaCounter(view, now);
         var nodes = counter.Nodes;
+        var room = Enumerable.Range(0, nodes.Count).Select(node => GetMostFreeBytes(nodes, node)).ToArray();
         var usable = new long[nodes.Count];
         var (missing, unplaceable) = (0L, 0L);
         foreach (var model in view.Watched)
@@ -30,8 +31,9 @@ public static class SpaceShortfall
                 var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
                 for (var node = 0; node < nodes.Count; node++)
                 {
-                    if (isUnlisted && node == nodes.Self || !CanStore(nodes, node, model.Entry, bytes)) continue;
-                    usable[node] = Math.Min(nodes.FreeBytes[node], usable[node] + bytes);
+                    if (isUnlisted && node == nodes.Self || room[node] < bytes || !MayStore(nodes, node, model.Entry))
+                        continue;
+                    usable[node] = Math.Min(room[node], usable[node] + bytes);
                     takers++;
                 }
                 missing += need * bytes;
@@ -40,7 +42,13 @@ public static class SpaceShortfall
         return Math.Max(unplaceable, missing - usable.Sum());
     }
 
-    private static bool CanStore(PlannerNodeTable nodes, int node, Entry model, long bytes) =>
-        nodes.FreeBytes[node] >= bytes && !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
+    // A donor that is off for the night still has its space, and published free space is rounded down.
+    private static long GetMostFreeBytes(PlannerNodeTable nodes, int node) =>
+        nodes.Presences[node] <= NodeOnlineStatus.Recent
+        && nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member
+            ? SizeQuantiser.GetUpperBound(member.FreeBytes) : 0;
+
+    private static bool MayStore(PlannerNodeTable nodes, int node, Entry model) =>
+        !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
         && !nodes.Declines.IsDeclined(node, model);
 }

@@ -29,9 +29,11 @@ internal static class FetchCancellationRule
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
-        if (completesCopy) return null;
         // A node that distrusts its own view does not cancel anything because of it.
         if (own.InStartupQuiet || own.Health >= LocalNodeHealthScore.DegradedScore) return null;
+        // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
+        if (completesCopy)
+            return count.Sources > 0 || own.Origins.Contains(tally.Model.Entry.ModelId) ? null : "no holder is online";
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)

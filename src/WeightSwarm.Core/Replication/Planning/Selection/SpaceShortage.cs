@@ -10,7 +10,8 @@ internal sealed record SpaceShortage(Hash256 Model, int Slice, long Bytes, int C
 {
     /// <summary>Returns the shortage that a deficit represents, or null if a lack of space is not its cause.</summary>
     public static SpaceShortage? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
-        deficit is { Obstacle: null, Candidates.Others: 0, Tally.Sources: > 0 } && own.FreeBytes < deficit.Bytes
-        && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
+        // A new donor is not a candidate during its probation, but shows up as a worker once it is copying.
+        deficit is { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }
+        && own.FreeBytes < deficit.Bytes && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
             ? new SpaceShortage(deficit.Model.ModelId, deficit.Slice, deficit.Bytes, deficit.Copies) : null;
 }

@@ -1,0 +1,74 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Tests.Core.Replication.Planning;
+
+/// <summary>What a node concludes when space or nodes are short. Uses the production timings.</summary>
+public sealed class FullNetworkPlanningTests
+{
+    private const long GiB = 1L << 30, Hour = 3_600_000;
+
+    private static readonly Entry _model = SwarmFixture.Model(0, slices: 100, GiB);
+
+    /// <summary>Node 1 is full and has the only copy.</summary>
+    private static SwarmFixture CreateSwarm(int copies, long absentMs = 0) => new SwarmFixture()
+        .WithCopies(copies, timings: Timings.Real).With(_model)
+        .Node(1, absentMs, free: 0).Holds(1, [.. Enumerable.Range(0, _model.Slices)]);
+
+    [Theory]
+    [InlineData(127, 0, 0)]
+    [InlineData(127, 8, 0)]
+    [InlineData(127, 48, 100)]
+    [InlineData(0, 0, 100)]
+    public void Shortfall_AsksOnlyForSpaceThatIsCertainlyMissing(long freeGiB, long absentHours, long neededGiB)
+    {
+        var view = CreateSwarm(2).Node(2, absentHours * Hour, SizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
+
+        Assert.Equal(neededGiB * GiB, SpaceShortfall.Compute(view, SwarmFixture.Now));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void NoRoomIsMade_WhileANewDonorIsCopying(bool isCopying)
+    {
+        var swarm = CreateSwarm(5).Node(2, free: 0).OnProbation(3);
+        var view = (isCopying ? swarm.Claims(3, slice: 0, progress: 50) : swarm).SeenBy(2);
+
+        var plan = new ReplicationPlanner().Plan(
+            view with { Policy = view.Policy with { MakesRoom = true } }, SwarmFixture.CreateSituation(freeBytes: 0),
+            SwarmFixture.Now);
+
+        Assert.Equal(!isCopying, plan.Shortages.Any(shortage => shortage.Slice == 50));
+    }
+
+    [Theory]
+    [InlineData(0, ReplicationPlanAction.Fetch)]
+    [InlineData(2, ReplicationPlanAction.Cancel)]
+    public void FetchIntoRoomMadeForIt_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
+    {
+        var first = SliceSet.Create([0]);
+        var own = SwarmFixture.CreateSituation(fetching: first) with { RoomMadeFor = (_model.ModelId, first) };
+
+        var plan = new ReplicationPlanner().Plan(
+            CreateSwarm(5, absentHours * Hour).Node(2).SeenBy(2), own, SwarmFixture.Now);
+
+        Assert.Equal(expected, plan.Steps.Single(step => step.Slice == 0).Action);
+    }
+
+    [Fact]
+    public void DrainDeadline_AlsoEndangersSlicesThatAreNotBlocked()
+    {
+        // Slice 0 has a second copy and no taker. Node 2 is still fetching slice 1.
+        var view = new SwarmFixture().WithCopies(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
+            .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
+
+        Assert.Equal(1, Assert.Single(DrainObstacle.Find(view, SwarmFixture.Now)).ReachableTarget);
+        Assert.Equal(0, DrainObstacle.CountFewestOtherCopies(view, SwarmFixture.Now));
+    }
+}
