@@ -100,14 +100,15 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
             Record($"models left with {copies} whole copies", left.Count(model => model.Value == copies));
         await WaitAsync("s from the kill until all nodes have noticed", watch, () => _live.Values.All(daemon =>
             daemon.Control.Status(new StatusRequest()).NodesOnline == _live.Count - 1));
-        await WaitAsync("s from the kill until every surviving model has three copies online", watch, () =>
-            ReadHealth().TrueForAll(model => model.Online is 0 or >= Majority));
+        foreach (var copies in new[] { 2, Majority })
+            await WaitAsync($"s from the kill until every surviving model has {copies} copies", watch, () =>
+                CountLiveCopies().Values.All(live => live == 0 || live >= copies));
         var after = ListHoldings();
         Record("MB stored since the kill", (SumBytes(after) - SumBytes(before)) / 1e6);
         Record("fewest whole copies of a model", after.GroupBy(model => model.Name).Min(model => model.Count(IsWhole)));
-        Record("models lost", ReadHealth().Count(model => model.Online == 0));
-        var surviving = ReadHealth().FindAll(model => model.Online > 0);
-        surviving.ForEach(model => Restore(model.Name));
+        var surviving = CountLiveCopies().Where(model => model.Value > 0).Select(model => model.Key).ToList();
+        Record("models lost", left.Count - surviving.Count);
+        surviving.ForEach(Restore);
         Record("models restored and compared with the original", surviving.Count);
         Record("MB of peak memory, largest daemon", _live.Values.Max(daemon => daemon.GetMemoryBytes("VmHWM")) / 1e6);
     }
@@ -127,6 +128,19 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
     /// <summary>Returns each running daemon's own account of each model.</summary>
     private List<ModelInfo> ListHoldings() =>
         [.. _live.Values.SelectMany(daemon => daemon.Control.List(new ListRequest()).Models)];
+
+    /// <summary>
+    /// Counts each model's copies on running daemons, as the minimum over its parts. The count of <c>health</c> would
+    /// include the killed ones for a while.
+    /// </summary>
+    private Dictionary<string, int> CountLiveCopies()
+    {
+        var running = _live.Values.Select(daemon => daemon.Control.Status(new StatusRequest()).NodeId).ToList();
+        return ReadHealth().ToDictionary(
+            model => model.Name,
+            model => _live.Values.First().Control.Why(new WhyRequest { Model = model.Name }).Slices
+                .Min(slice => slice.Copies.Count(copy => !copy.Claim && running.Contains(copy.NodeId))));
+    }
 
     private List<ModelHealth> ReadHealth() => [.. _live.Values.First().Control.Health(new HealthRequest()).Models];
 
