@@ -56,7 +56,7 @@ internal sealed class ClockSkew : Scenario
         world.Stop(bad.Number, hostToo: false);
         bad.Clock.Correct(world.NowMs);
         world.Start(bad.Number, 0);
-        // The node's sequence number is ten minutes ahead, so it is accepted once time catches up.
+        // The node's sequence number is ten minutes ahead, until it sees that its peers agree with its clock.
         figures["ms until the mended clock is heard"] =
             world.RunUntil("the corrected node is accepted", 11 * Minute, Second,
             () => world.Live.All(n => n.Core.Nodes.ContainsKey(bad.Id)));

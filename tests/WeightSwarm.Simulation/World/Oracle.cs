@@ -123,12 +123,13 @@ internal sealed class Oracle
 
     /// <summary>
     /// I4: no register is rolled back, even after its record was deleted, and no record is accepted long after its
-    /// lease ends.
+    /// lease ends. The protocol's one exception is a sequence number from a clock that was ahead.
     /// </summary>
     private void CheckMonotonic(SimNode node, Record record)
     {
         ref var seq = ref _world.Registers.GetSlot(ref _seqs[node.Number], record.Key);
-        if (record.Seq < seq && !node.Faults.MayForget(record.Key))
+        var isMisdated = seq > (ulong)(node.Now.UnixMs + _world.Timings.ClockSkewMs);
+        if (record.Seq < seq && !isMisdated && !node.Faults.MayForget(record.Key))
             throw new ScenarioFailedException(
                 $"I4: node {node.Number} accepts {TraceFormatter.Format(_world, record)} after seq " +
                 $"{seq % 1_000_000_000}");
