@@ -9,11 +9,11 @@ namespace WeightSwarm.Benchmarks.Copies;
 
 /// <summary>
 /// Fills a network of real daemons with default timers, kills a third of them at once, and times the recovery. Killed
-/// nodes keep counting for the 72 h grace period, so the planner restores a majority of the five copies within the run.
+/// nodes keep counting for days, so only the models that are down to one copy are repaired within the run.
 /// </summary>
 internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan cut) : IAsyncDisposable
 {
-    private const int Copies = 5, Majority = Copies / 2 + 1;
+    private const int Copies = 5;
     private const long PartBytes = 2 << 20;
 
     private static readonly int[] _modelParts = [1, 4, 16, 48];
@@ -96,16 +96,13 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
         }
         var (watch, before) = (Stopwatch.StartNew(), ListHoldings());
         var left = before.GroupBy(model => model.Name).ToDictionary(model => model.Key, model => model.Count(IsWhole));
-        for (var copies = 0; copies < Majority; copies++)
+        for (var copies = 0; copies < Copies; copies++)
             Record($"models left with {copies} whole copies", left.Count(model => model.Value == copies));
         await WaitAsync("s from the kill until all nodes have noticed", watch, () => _live.Values.All(daemon =>
             daemon.Control.Status(new StatusRequest()).NodesOnline == _live.Count - 1));
-        foreach (var copies in new[] { 2, Majority })
-            await WaitAsync($"s from the kill until every surviving model has {copies} copies", watch, () =>
-                CountLiveCopies().Values.All(live => live == 0 || live >= copies));
-        var after = ListHoldings();
-        Record("MB stored since the kill", (SumBytes(after) - SumBytes(before)) / 1e6);
-        Record("fewest whole copies of a model", after.GroupBy(model => model.Name).Min(model => model.Count(IsWhole)));
+        await WaitAsync("s from the kill until every surviving model has two copies", watch, () =>
+            CountLiveCopies().Values.All(copies => copies != 1));
+        Record("MB stored since the kill", (SumBytes(ListHoldings()) - SumBytes(before)) / 1e6);
         var surviving = CountLiveCopies().Where(model => model.Value > 0).Select(model => model.Key).ToList();
         Record("models lost", left.Count - surviving.Count);
         surviving.ForEach(Restore);
