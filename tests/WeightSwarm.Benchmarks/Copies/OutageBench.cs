@@ -81,7 +81,8 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
             ReadHealth() is var health && health.Count == models
             && health.TrueForAll(model => model.Counted >= Copies));
         Record("whole copies per model", ListHoldings().Count(IsWhole) / (double)models);
-        Record("copies stored per model, by size", SumBytes(ListHoldings()) / ReadHealth().Sum(model => (double)model.Bytes));
+        var catalogueBytes = ReadHealth().Sum(model => (double)model.Bytes);
+        Record("copies stored per model, by size", SumBytes(ListHoldings()) / catalogueBytes);
     }
 
     private async Task KillThirdAsync(int seed)
