@@ -115,6 +115,29 @@ public sealed class MixedVersionTests
             Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
     }
 
+    [Fact]
+    public async Task FullNetwork_MakesRoomBesideAnOldDaemon()
+    {
+        const string Added = "org/added";
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 4, slice: "8MiB");
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Release) });
+        var old = swarm[3];
+        await swarm.JoinAsync([old]);
+        for (var node = 1; node < 4; node++) await swarm.DonateAsync(node, "7MiB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 4 * ModelFolder.MiB), Model);
+        await swarm.WaitForCopyCountAsync(old, Model, 4);
+
+        var original = ModelFolder.Create(swarm.At("added"), seed: 2, shards: 1, 4 * ModelFolder.MiB);
+        await swarm.AddAsync(0, original, Added);
+
+        await swarm.WaitForCopyCountAsync(old, Added, 2);
+        await swarm.WaitForCopyCountAsync(old, Model, 3);
+        foreach (var node in swarm.Nodes)
+            Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
+        await swarm[0].KillAsync();
+        await old.AssertRestoresAsync(Added, original);
+    }
+
     private static async Task<string> ReplicateAsync(Swarm swarm)
     {
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
