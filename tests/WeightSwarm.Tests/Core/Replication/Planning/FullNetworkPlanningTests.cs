@@ -8,7 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>What a node concludes when space or nodes are short. Uses the production timings.</summary>
+/// <summary>Planning in a network with too little space or too few nodes. Uses the production timings.</summary>
 public sealed class FullNetworkPlanningTests
 {
     private const long GiB = 1L << 30, Hour = 3_600_000;
