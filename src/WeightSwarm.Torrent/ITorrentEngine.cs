@@ -25,6 +25,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// </summary>
     Task RemoveAsync(string key, CancellationToken cancellation);
 
+    /// <summary>
+    /// Loads an idle torrent for a peer that is about to connect and gets only one attempt, memory permitting. Ignores
+    /// unknown keys.
+    /// </summary>
+    Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation);
+
     /// <summary>Sets the priorities, one byte per piece: 0 (not wanted), or 1 (normal) to 7 (highest).</summary>
     /// <exception cref="TorrentEngineException">The torrent is unknown, the count differs from its number of pieces, or
     /// a value is above 7.</exception>
@@ -176,6 +182,8 @@ public sealed record TorrentEngineOptions
     public int MaxOpenFiles { get; init; } = DefaultOpenFiles;
     /// <summary>The most connections to peers and web seeds, over all torrents; at least 2.</summary>
     public int MaxConnections { get; init; } = DefaultConnections;
+    /// <summary>The limits for torrents with a <see cref="TorrentSpec.Stored"/> .torrent file.</summary>
+    public TorrentMemoryLimits Memory { get; init; } = new();
     /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
     /// <summary>DHT state saved by <see cref="ITorrentEngine.SaveStateAsync"/>; ignored if unreadable.</summary>
@@ -186,7 +194,17 @@ public sealed record TorrentEngineOptions
 public sealed record TorrentSpec
 {
     /// <summary>The complete .torrent file, already validated by this project's parser.</summary>
-    public required ReadOnlyMemory<byte> Metainfo { get; init; }
+    public ReadOnlyMemory<byte> Metainfo { get; init; }
+    /// <summary>
+    /// Replaces <see cref="Metainfo"/>, so that the torrent needs memory only while it is in use. No
+    /// <see cref="PieceVerified"/> is raised for its <see cref="VerifiedPieces"/>.
+    /// </summary>
+    public StoredTorrent? Stored { get; init; }
+    /// <summary>
+    /// Whether a <see cref="Stored"/> torrent that wants no piece is added without reading it or looking at its files.
+    /// The caller has checked that the files with <see cref="VerifiedPieces"/> exist.
+    /// </summary>
+    public bool StartsIdle { get; init; }
     /// <summary>The absolute path of the folder that contains, or will contain, the torrent's own folder.</summary>
     public required string SaveFolder { get; init; }
     /// <summary>
@@ -222,6 +240,10 @@ public sealed record TorrentSpec
     /// after a torrent has been removed and added again.
     /// </summary>
     public long AdditionId { get; init; }
+
+    /// <summary>Returns the complete .torrent file.</summary>
+    /// <exception cref="IOException">The stored file cannot be read.</exception>
+    public ReadOnlyMemory<byte> ReadMetainfo() => Stored is null ? Metainfo : Stored.Read();
 }
 
 /// <summary>One of the folders over which a torrent's pieces are spread.</summary>

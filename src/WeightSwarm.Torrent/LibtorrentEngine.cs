@@ -22,20 +22,23 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private readonly InterfaceBinder? _binder;
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
+    private readonly OnDemandTorrents _onDemand;
     private readonly LibtorrentSessionReplies _replies = new();
     private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events;
     private readonly LibtorrentAlertReader _reader;
+    private volatile bool _isPaused;
     private int _disposed;
 
     private LibtorrentEngine(TorrentEngineOptions options)
     {
-        _events = Channel.CreateUnbounded<TorrentEvent>(new UnboundedChannelOptions { SingleWriter = true });
+        _events = Channel.CreateUnbounded<TorrentEvent>();
         (_session, _utp, _binder) = InterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
-        _torrents = new TorrentTable(_session);
+        _torrents = new TorrentTable(_session, options.Memory.Time);
+        _onDemand = new OnDemandTorrents(_session, _torrents, options.Memory);
         _network = new DhtAndPortMappingClient(_session, _replies, options);
-        _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _events);
+        _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _onDemand, _events);
         _reader.Start();
     }
 
@@ -85,7 +88,12 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(spec);
-        return RunAsync(() => _torrents.Add(spec), cancellation);
+        return RunAsync(() =>
+        {
+            var (key, isIdle) = _torrents.Add(spec);
+            if (isIdle) _events.Writer.TryWrite(new TorrentChecked(key) { AdditionId = spec.AdditionId });
+            return key;
+        }, cancellation);
     }
 
     /// <inheritdoc />
@@ -94,11 +102,18 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ThrowIfDisposed();
         if (_torrents.RemoveByKey(key) is not { } torrent)
             return;
-        torrent.MarkRemoving();
-        await Task.Run(torrent.Native.Remove, CancellationToken.None).ConfigureAwait(false);
-        torrent.Fail(new TorrentEngineException($"Torrent {key} was removed."));
-        await torrent.Removed.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        await Task.Run(torrent.RemoveAsync, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
     }
+
+    /// <inheritdoc />
+    public Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation) => RunAsync(() =>
+    {
+        if (_torrents.FindByKey(key) is { } torrent && _onDemand.Loader.TryLoad(torrent, peer))
+            torrent.Loaded?.Usage.Touch();
+    }, cancellation);
+
+    /// <summary>Returns the number of torrents that are in memory.</summary>
+    public int CountLoaded() => _torrents.Loaded.Count();
 
     /// <inheritdoc />
     public Task SetPiecePrioritiesAsync(string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation) =>
@@ -106,12 +121,12 @@ public sealed class LibtorrentEngine : ITorrentEngine
         {
             var torrent = _torrents.GetRequired(key);
             TorrentTable.CheckPriorities(key, torrent.Pieces, priorities.Span);
-            torrent.Native.SetPriorities(priorities.Span);
+            torrent.SetPriorities(priorities.Span);
         }, cancellation);
 
     /// <summary>Returns the current piece priorities; null if the torrent is unknown.</summary>
     public Task<byte[]?> GetPiecePrioritiesAsync(string key, CancellationToken cancellation) =>
-        QueryTorrentAsync(key, torrent => torrent.Native.GetPriorities(torrent.Pieces), cancellation);
+        QueryTorrentAsync(key, static torrent => torrent.GetPriorities(), cancellation);
 
     /// <inheritdoc />
     public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
@@ -121,7 +136,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             if (piece < 0 || piece >= torrent.Pieces)
                 throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
                     $"Torrent {key} has pieces 0 to {torrent.Pieces - 1}; {piece} was requested."));
-            torrent.Native.SetDeadline(piece, (int)Math.Clamp(deadline.TotalMilliseconds, 0, int.MaxValue));
+            torrent.SetDeadline(piece, (int)Math.Clamp(deadline.TotalMilliseconds, 0, int.MaxValue));
         }, cancellation);
 
     /// <inheritdoc />
@@ -131,7 +146,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         return RunAsync(() =>
         {
             _utp.Update();
-            _torrents.GetRequired(key).Native.Connect(peer);
+            var torrent = _torrents.GetRequired(key);
+            _onDemand.Loader.TryLoad(torrent, peer.Address);
+            torrent.Connect(peer);
         }, cancellation);
     }
 
@@ -141,7 +158,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <inheritdoc />
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
-            torrent.Native.GetPeers(), static peer => new TorrentPeer(
+            torrent.GetPeers(), static peer => new TorrentPeer(
                 peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces, peer.Downloaded, peer.Uploaded)),
             cancellation);
 
@@ -149,18 +166,14 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(url);
-        return RunAsync(() => _torrents.GetRequired(key).Native.AddWebSeed(url.AbsoluteUri), cancellation);
+        return RunAsync(() => _torrents.GetRequired(key).AddWebSeed(url.AbsoluteUri), cancellation);
     }
 
     /// <inheritdoc />
     public Task RemoveWebSeedAsync(string key, Uri url, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(url);
-        return RunAsync(() =>
-        {
-            if (_torrents.FindByKey(key) is { IsRemoving: false } torrent)
-                torrent.Native.RemoveWebSeed(url.AbsoluteUri);
-        }, cancellation);
+        return RunAsync(() => _torrents.FindByKey(key)?.RemoveWebSeed(url.AbsoluteUri), cancellation);
     }
 
     /// <inheritdoc />
@@ -169,7 +182,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
 
     /// <inheritdoc />
     public Task<bool[]?> GetPiecesAsync(string key, CancellationToken cancellation) =>
-        QueryTorrentAsync(key, static torrent => torrent.Native.GetHave(torrent.Pieces), cancellation);
+        QueryTorrentAsync(key, static torrent => torrent.GetPieces(), cancellation);
 
     /// <inheritdoc />
     public async Task FlushAsync(string key, CancellationToken cancellation)
@@ -179,12 +192,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     /// <inheritdoc />
-    public Task RecheckAsync(string key, CancellationToken cancellation) => RunAsync(() =>
-    {
-        var torrent = _torrents.GetRequired(key);
-        torrent.StartCheck();
-        torrent.Native.Recheck(torrent.ReadOnly);
-    }, cancellation);
+    public Task RecheckAsync(string key, CancellationToken cancellation) =>
+        RunAsync(() => _torrents.GetRequired(key).RecheckAsync(cancellation), cancellation).Unwrap();
 
     /// <inheritdoc />
     public Task ListenAgainAsync(CancellationToken cancellation) => RunAsync(() =>
@@ -201,8 +210,11 @@ public sealed class LibtorrentEngine : ITorrentEngine
             cancellation);
 
     /// <inheritdoc />
-    public Task SetPausedAsync(bool isPaused, CancellationToken cancellation) =>
-        RunAsync(isPaused ? _session.Pause : _session.Resume, cancellation);
+    public Task SetPausedAsync(bool isPaused, CancellationToken cancellation)
+    {
+        _isPaused = isPaused;
+        return RunAsync(isPaused ? _session.Pause : _session.Resume, cancellation);
+    }
 
     /// <inheritdoc />
     public async Task<IReadOnlyDictionary<string, long>> GetCountersAsync(CancellationToken cancellation)
@@ -224,10 +236,10 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     /// <inheritdoc />
-    public Task AnnounceAsync(string key, CancellationToken cancellation) => QueryTorrentAsync<object>(key, torrent =>
+    public Task AnnounceAsync(string key, CancellationToken cancellation) => RunAsync(() =>
     {
-        torrent.Native.Announce(_externalPort ?? 0);
-        return torrent;
+        if (_torrents.FindByKey(key) is { } torrent && !torrent.TryAnnounce(_externalPort ?? 0) && !_isPaused)
+            _onDemand.Announcer.Announce(torrent, _externalPort);
     }, cancellation);
 
     /// <inheritdoc />
@@ -266,13 +278,14 @@ public sealed class LibtorrentEngine : ITorrentEngine
         await Task.Run(() =>
         {
             _binder?.Dispose();
+            _onDemand.Dispose();
             _session.Pause();
             _reader.Stop();
             _session.Dispose();
         }).ConfigureAwait(false);
         var disposed = new ObjectDisposedException(nameof(LibtorrentEngine));
         _replies.Fail(disposed);
-        foreach (var torrent in _torrents.All)
+        foreach (var torrent in _torrents.Loaded)
         {
             torrent.Fail(disposed);
             torrent.Removed.TrySetResult();
@@ -280,19 +293,13 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     // Returns null if the torrent is unknown or is removed during the call.
-    private Task<T?> QueryTorrentAsync<T>(string key, Func<EngineTorrent, T> query, CancellationToken cancellation)
+    private Task<T?> QueryTorrentAsync<T>(string key, Func<ManagedTorrent, T> query, CancellationToken cancellation)
         where T : class => RunAsync(() =>
     {
         if (_torrents.FindByKey(key) is not { } torrent)
             return null;
-        try
-        {
-            return query(torrent);
-        }
-        catch (TorrentEngineException) when (torrent.IsRemoving)
-        {
-            return null;
-        }
+        var result = query(torrent);
+        return _torrents.FindByKey(key) == torrent ? result : null;
     }, cancellation);
 
     private Task RunAsync(Action action, CancellationToken cancellation)

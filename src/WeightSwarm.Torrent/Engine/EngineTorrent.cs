@@ -2,27 +2,31 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>A libtorrent torrent together with the engine's own state for it.</summary>
+/// <summary>One load of a torrent in libtorrent, together with the engine's own state for it.</summary>
 internal sealed class EngineTorrent
 {
     private readonly Lock _lock = new();
     private readonly bool[] _announced;
-    private volatile bool _removing;
+    private int _removing;
+    private bool _isFrozen;
     private bool _checking = true;
     private bool _finishedWhileChecking;
     private string _error = "";
 
-    public EngineTorrent(NativeTorrent native, string key, int pieces, TorrentSpec spec)
+    public EngineTorrent(NativeTorrent native, ManagedTorrent owner, TorrentSpec spec, TimeProvider time)
     {
         Native = native;
-        Key = key;
+        Owner = owner;
+        Usage = new TorrentUsage(spec.Stored, time);
         ReadOnly = spec.ReadOnly;
         AdditionId = spec.AdditionId;
-        _announced = new bool[pieces];
+        _announced = new bool[owner.Pieces];
     }
 
     public NativeTorrent Native { get; }
-    public string Key { get; }
+    public ManagedTorrent Owner { get; }
+    public TorrentUsage Usage { get; }
+    public string Key => Owner.Key;
     public bool ReadOnly { get; }
     public long AdditionId { get; }
     public int Pieces => _announced.Length;
@@ -31,7 +35,7 @@ internal sealed class EngineTorrent
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
-    public bool IsRemoving => _removing;
+    public bool IsRemoving => Volatile.Read(ref _removing) != 0;
 
     /// <summary>The error that stopped the torrent; empty if there is none.</summary>
     public string Error
@@ -43,7 +47,61 @@ internal sealed class EngineTorrent
         }
     }
 
-    public void MarkRemoving() => _removing = true;
+    /// <summary>Whether the torrent's files are being checked.</summary>
+    public bool IsChecking
+    {
+        get
+        {
+            lock (_lock)
+                return _checking;
+        }
+    }
+
+    /// <summary>Sets the pieces that callers already know of, before the torrent is added.</summary>
+    public void Trust(PieceRuns have, bool checksFiles)
+    {
+        have.ToFlags().CopyTo(_announced, 0);
+        _checking = checksFiles;
+    }
+
+    /// <summary>Whether a range of pieces has one that is wanted and not verified.</summary>
+    public bool Lacks(PieceRuns priorities, int start, int end)
+    {
+        lock (_lock)
+            return priorities.HasSetPieceMissingFrom(_announced, start, end);
+    }
+
+    /// <summary>
+    /// Stops reporting pieces, and returns those that were reported. Returns null during a check, and if an error may
+    /// have kept verified pieces from reaching the files.
+    /// </summary>
+    public PieceRuns? TryFreeze()
+    {
+        lock (_lock)
+        {
+            if (_checking || _error.Length > 0 && Usage.HasFetched)
+                return null;
+            _isFrozen = true;
+            return PieceRuns.Encode(_announced);
+        }
+    }
+
+    /// <summary>Removes the torrent from libtorrent. The task completes when its files are closed.</summary>
+    public Task RemoveAsync()
+    {
+        if (Interlocked.Exchange(ref _removing, 1) == 0)
+        {
+            Native.Remove();
+            Fail(new TorrentEngineException($"Torrent {Key} was removed."));
+        }
+        return Removed.Task;
+    }
+
+    public void Recheck()
+    {
+        StartCheck();
+        Native.Recheck(ReadOnly);
+    }
 
     /// <summary>Starts a full recheck of the files, after which every verified piece is reported again.</summary>
     public void StartCheck()
@@ -51,6 +109,7 @@ internal sealed class EngineTorrent
         lock (_lock)
         {
             _checking = true;
+            _isFrozen = false;
             _finishedWhileChecking = false;
             _error = "";
             Array.Clear(_announced);
@@ -66,6 +125,8 @@ internal sealed class EngineTorrent
         lock (_lock)
         {
             _checking = false;
+            for (var piece = 0; piece < have.Length; piece++)
+                _announced[piece] &= have[piece];
             return (CollectUnannounced(have), _finishedWhileChecking);
         }
     }
@@ -78,7 +139,7 @@ internal sealed class EngineTorrent
     {
         lock (_lock)
         {
-            if (_checking || _announced[piece])
+            if (_checking || _isFrozen || _announced[piece])
                 return false;
             return _announced[piece] = true;
         }
@@ -88,7 +149,7 @@ internal sealed class EngineTorrent
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
-            return _checking ? [] : CollectUnannounced(have);
+            return _checking || _isFrozen ? [] : CollectUnannounced(have);
     }
 
     /// <summary>Records that the download has finished. Returns true if the event should be published now.</summary>

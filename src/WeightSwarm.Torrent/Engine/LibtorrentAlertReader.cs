@@ -14,17 +14,19 @@ internal sealed class LibtorrentAlertReader
     private readonly NativeTorrentSession _session;
     private readonly TorrentTable _torrents;
     private readonly LibtorrentSessionReplies _replies;
+    private readonly OnDemandTorrents _onDemand;
     private readonly Channel<TorrentEvent> _events;
     private readonly Thread _thread;
     private volatile bool _stopping;
 
     public LibtorrentAlertReader(
         NativeTorrentSession session, TorrentTable torrents, LibtorrentSessionReplies replies,
-        Channel<TorrentEvent> events)
+        OnDemandTorrents onDemand, Channel<TorrentEvent> events)
     {
         _session = session;
         _torrents = torrents;
         _replies = replies;
+        _onDemand = onDemand;
         _events = events;
         _thread = new Thread(Run) { IsBackground = true, Name = "torrent alerts" };
     }
@@ -55,13 +57,14 @@ internal sealed class LibtorrentAlertReader
                 "The torrent engine's alert reader failed; restart the daemon.", error);
             _events.Writer.TryComplete(fatal);
             _replies.Fail(fatal);
-            foreach (var torrent in _torrents.All)
+            foreach (var torrent in _torrents.Loaded)
                 torrent.Fail(fatal);
         }
     }
 
     private void Handle(in NativeAlert alert)
     {
+        _onDemand.Observe(in alert);
         if (alert.Type == NativeAlertType.Dropped)
             CatchUp();
         else if (_torrents.FindByTag(alert.Tag) is { } torrent)
@@ -81,7 +84,7 @@ internal sealed class LibtorrentAlertReader
             case NativeAlertType.PieceFailed:
                 Publish(torrent, new PieceHashFailed(torrent.Key, (int)alert.A));
                 break;
-            case NativeAlertType.Checked:
+            case NativeAlertType.Checked when torrent.IsChecking:
                 EndCheck(torrent);
                 break;
             case NativeAlertType.Finished:
@@ -155,7 +158,7 @@ internal sealed class LibtorrentAlertReader
 
     private void CatchUp()
     {
-        foreach (var torrent in _torrents.All)
+        foreach (var torrent in _torrents.Loaded)
             RunUnlessRemoved(() =>
             {
                 foreach (var piece in torrent.CatchUp(torrent.Native.GetHave(torrent.Pieces)))

@@ -5,60 +5,144 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Indexes the engine's torrents by key, for callers, and by the numeric tag that identifies them in libtorrent alerts.
+/// Indexes the engine's torrents by key, for callers; by info-hash, for peers; and by the numeric tag that identifies
+/// them in libtorrent alerts. Thread-safe.
 /// </summary>
-internal sealed class TorrentTable(NativeTorrentSession session)
+internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider time)
 {
-    private readonly ConcurrentDictionary<string, EngineTorrent> _byKey = new(StringComparer.Ordinal);
+    // Handshakes and the DHT carry only the first 20 bytes of a v2 info-hash.
+    private const int InfoHashDigits = 40;
+
+    private readonly ConcurrentDictionary<string, ManagedTorrent> _byKey = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ManagedTorrent> _byInfoHash = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<ulong, EngineTorrent> _byTag = new();
+    private readonly ConcurrentDictionary<ulong, ManagedTorrent> _byPlaceholder = new();
+    private readonly ConcurrentDictionary<ManagedTorrent, bool> _retries = new();
     private readonly Lock _adding = new();
     private ulong _lastTag;
+    private long _storedBytes;
+    private int _storedCount;
 
     /// <summary>All torrents that libtorrent has, including those being removed.</summary>
-    public ICollection<EngineTorrent> All => _byTag.Values;
+    public IEnumerable<EngineTorrent> Loaded => _byTag.Select(pair => pair.Value);
+
+    /// <summary>The torrents that can be unloaded, whether or not they are.</summary>
+    public IEnumerable<ManagedTorrent> Stored =>
+        _byKey.Select(pair => pair.Value).Where(torrent => torrent.Stored is not null);
+
+    public int StoredCount => Volatile.Read(ref _storedCount);
+
+    /// <summary>The estimated memory of <see cref="Stored"/> if all were loaded.</summary>
+    public long StoredBytes => Interlocked.Read(ref _storedBytes);
+
+    /// <summary>Returns the hashes by which peers name a torrent, in 40 hex digits each.</summary>
+    public static IEnumerable<string> GetInfoHashes(StoredTorrent torrent) =>
+        new[] { torrent.Key[..InfoHashDigits], torrent.InfoHashV1 }.Distinct();
 
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
-    public EngineTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
+    public ManagedTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
+
+    /// <summary>Finds a stored torrent by one of <see cref="GetInfoHashes"/>.</summary>
+    public ManagedTorrent? FindByInfoHash(string infoHash) => _byInfoHash.GetValueOrDefault(infoHash);
 
     /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
     public EngineTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
-    public EngineTorrent GetRequired(string key) =>
+    public ManagedTorrent? FindByPlaceholder(ulong tag) => _byPlaceholder.GetValueOrDefault(tag);
+
+    public ManagedTorrent GetRequired(string key) =>
         FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
     /// <summary>Hides a torrent from callers while its alerts still arrive. Returns null if it is unknown.</summary>
-    public EngineTorrent? RemoveByKey(string key) => _byKey.TryRemove(key, out var torrent) ? torrent : null;
+    public ManagedTorrent? RemoveByKey(string key)
+    {
+        if (!_byKey.TryRemove(key, out var torrent)) return null;
+        if (torrent.Stored is not { } stored) return torrent;
+        foreach (var infoHash in GetInfoHashes(stored)) _byInfoHash.TryRemove(KeyValuePair.Create(infoHash, torrent));
+        Interlocked.Add(ref _storedBytes, -torrent.Bytes);
+        Interlocked.Decrement(ref _storedCount);
+        return torrent;
+    }
 
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
     public void Forget(EngineTorrent torrent) => _byTag.TryRemove(torrent.Native.Tag, out _);
 
-    /// <inheritdoc cref="ITorrentEngine.AddAsync" />
-    public string Add(TorrentSpec spec)
+    /// <summary>Remembers a torrent that should be loaded but could not be.</summary>
+    public void RetryLater(ManagedTorrent torrent)
+    {
+        if (FindByKey(torrent.Key) == torrent) _retries[torrent] = true;
+    }
+
+    public List<ManagedTorrent> TakeRetries() =>
+        [.. _retries.Select(pair => pair.Key).Where(torrent => _retries.TryRemove(torrent, out _))];
+
+    /// <summary>Adds a torrent, as <see cref="ITorrentEngine.AddAsync"/> does.</summary>
+    /// <returns>The torrent's key, and whether it is new and was left idle.</returns>
+    public (string Key, bool IsIdle) Add(TorrentSpec spec)
     {
         CheckFolder(spec);
-        var metainfo = LibtorrentMetainfo.Describe(spec.Metainfo.Span);
-        CheckPieces(spec, metainfo);
+        var (key, pieces) = Identify(spec);
+        CheckPieces(spec, key, pieces);
         lock (_adding)
         {
-            if (_byKey.ContainsKey(metainfo.Key))
-                return metainfo.Key;
-            var native = session.GetTorrent(++_lastTag);
-            var torrent = new EngineTorrent(native, metainfo.Key, metainfo.Pieces, spec);
-            // Register it before adding it to libtorrent, because its first alerts may arrive immediately.
-            _byTag[native.Tag] = torrent;
+            if (_byKey.ContainsKey(key))
+                return (key, false);
+            var torrent = new ManagedTorrent(this, spec, key, pieces);
+            // Register it before adding it to libtorrent, because its first events may arrive immediately.
+            _byKey[key] = torrent;
+            if (spec.Stored is not null)
+            {
+                Interlocked.Add(ref _storedBytes, torrent.Bytes);
+                Interlocked.Increment(ref _storedCount);
+            }
             try
             {
-                var have = spec.VerifiedPieces.Select(static verified => verified ? (byte)1 : (byte)0);
-                native.Add(spec, [.. have]);
+                var isIdle = !torrent.Start(spec);
+                foreach (var infoHash in spec.Stored is { } stored ? GetInfoHashes(stored) : [])
+                    _byInfoHash[infoHash] = torrent;
+                return (key, isIdle);
             }
             catch (TorrentEngineException)
             {
-                Forget(torrent);
+                RemoveByKey(key);
                 throw;
             }
-            _byKey[torrent.Key] = torrent;
-            return torrent.Key;
         }
+    }
+
+    /// <summary>Adds a torrent to libtorrent. May be called on its network thread.</summary>
+    public EngineTorrent Load(ManagedTorrent owner, TorrentSpec spec, PieceRuns have, bool checksFiles)
+    {
+        var native = session.GetTorrent(Interlocked.Increment(ref _lastTag));
+        var torrent = new EngineTorrent(native, owner, spec, time);
+        if (spec.Stored is not null) torrent.Trust(have, checksFiles);
+        _byTag[native.Tag] = torrent;
+        try
+        {
+            native.Add(spec, have.ToBytes(), checksFiles);
+            return torrent;
+        }
+        catch (TorrentEngineException)
+        {
+            Forget(torrent);
+            throw;
+        }
+    }
+
+    public NativeTorrent AddPlaceholder(ManagedTorrent owner)
+    {
+        var (native, stored) = (session.GetTorrent(Interlocked.Increment(ref _lastTag)), owner.Stored!);
+        _byPlaceholder[native.Tag] = owner;
+        native.AddPlaceholder(
+            Convert.FromHexString(stored.InfoHashV1),
+            stored.Key == stored.InfoHashV1 ? [] : Convert.FromHexString(stored.Key));
+        return native;
+    }
+
+    public void RemovePlaceholder(NativeTorrent placeholder)
+    {
+        _byPlaceholder.TryRemove(placeholder.Tag, out _);
+        placeholder.Remove();
     }
 
     /// <exception cref="TorrentEngineException">The count differs from the number of pieces, or a priority is above
@@ -93,13 +177,20 @@ internal sealed class TorrentTable(NativeTorrentSession session)
         }
     }
 
-    private static void CheckPieces(TorrentSpec spec, MetainfoSummary metainfo)
+    private static (string Key, int Pieces) Identify(TorrentSpec spec)
     {
-        if (spec.VerifiedPieces.Count != 0 && spec.VerifiedPieces.Count != metainfo.Pieces)
+        if (spec.Stored is { } stored) return (stored.Key, stored.FilePieces.Sum());
+        var metainfo = LibtorrentMetainfo.Describe(spec.Metainfo.Span);
+        return (metainfo.Key, metainfo.Pieces);
+    }
+
+    private static void CheckPieces(TorrentSpec spec, string key, int pieces)
+    {
+        if (spec.VerifiedPieces.Count != 0 && spec.VerifiedPieces.Count != pieces)
             throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
-                $"Torrent {metainfo.Key} has {metainfo.Pieces} pieces; {spec.VerifiedPieces.Count} verification " +
+                $"Torrent {key} has {pieces} pieces; {spec.VerifiedPieces.Count} verification " +
                 $"flags were given."));
         if (!spec.PiecePriorities.IsEmpty)
-            CheckPriorities(metainfo.Key, metainfo.Pieces, spec.PiecePriorities.Span);
+            CheckPriorities(key, pieces, spec.PiecePriorities.Span);
     }
 }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 4;
+    public const int AbiVersion = 5;
 
     private const string Library = "weightswarm_torrent";
 
@@ -44,6 +44,18 @@ internal static unsafe partial class NativeMethods
     public static partial void ws_session_destroy(nint session);
 
     [LibraryImport(Library)]
+    public static partial int ws_session_on_unknown_torrent(
+        LibtorrentSessionHandle session, delegate* unmanaged<nint, byte*, NativeEndpoint*, void> callback, nint context,
+        NativeError* error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_placeholder_add(
+        LibtorrentSessionHandle session, ulong tag, NativeSpan v1, NativeSpan v2, NativeError* error);
+
+    [LibraryImport(Library)]
+    public static partial void ws_trim_memory();
+
+    [LibraryImport(Library)]
     public static partial int ws_wait_alerts(LibtorrentSessionHandle session, int milliseconds, NativeError* error);
 
     [LibraryImport(Library)]
@@ -70,7 +82,8 @@ internal static unsafe partial class NativeMethods
         LibtorrentSessionHandle session, NativeEndpoint* node, NativeError* error);
 
     [LibraryImport(Library)]
-    public static partial int ws_dht_announce(LibtorrentSessionHandle session, byte* key, int port, NativeError* error);
+    public static partial int ws_dht_announce(
+        LibtorrentSessionHandle session, byte* key, int port, int seed, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_dht_get_peers(LibtorrentSessionHandle session, byte* key, NativeError* error);

@@ -10,7 +10,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
 {
     public ulong Tag => tag;
 
-    public void Add(TorrentSpec spec, ReadOnlySpan<byte> have)
+    public void Add(TorrentSpec spec, ReadOnlySpan<byte> have, bool checksFiles)
     {
         var folderBytes = Encoding.UTF8.GetBytes(spec.SaveFolder);
         using var pins = new PinnedMemoryScope();
@@ -34,8 +34,9 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 SaveFolder = new NativeSpan(folder, folderBytes.Length),
                 Priorities = new NativeSpan(priorities, spec.PiecePriorities.Length),
                 Have = new NativeSpan(pieces, have.Length),
-                Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0) | (spec.Private
-                    ? NativeAddTorrentParams.Private : 0),
+                Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0)
+                    | (spec.Private ? NativeAddTorrentParams.Private : 0)
+                    | (checksFiles ? 0 : NativeAddTorrentParams.NoCheck),
                 SlicePieces = spec.SlicePieces,
                 FolderCount = folders.Length,
                 Folders = allFolders,
@@ -44,6 +45,15 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
             Check(NativeMethods.ws_torrent_add(session, &add, &error), &error, $"add a torrent in {spec.SaveFolder}");
         }
         foreach (var tracker in spec.Trackers) AddTracker(tracker);
+    }
+
+    /// <summary>Adds a torrent that has only its info-hashes. <paramref name="v2"/> may be empty.</summary>
+    public void AddPlaceholder(ReadOnlyMemory<byte> v1, ReadOnlyMemory<byte> v2)
+    {
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_placeholder_add(session, tag, pins.Pin(v1), pins.Pin(v2), &error);
+        Check(result, &error, "add a placeholder for a torrent");
     }
 
     public void Remove()

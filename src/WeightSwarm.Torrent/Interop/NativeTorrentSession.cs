@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using System.Text;
 using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
@@ -8,6 +9,7 @@ namespace WeightSwarm.Torrent.Interop;
 internal sealed unsafe class NativeTorrentSession : IDisposable
 {
     private readonly LibtorrentSessionHandle _handle;
+    private GCHandle<Action<string, IPEndPoint>> _onUnknownTorrent;
 
     private NativeTorrentSession(LibtorrentSessionHandle handle) => _handle = handle;
 
@@ -28,7 +30,26 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         }
     }
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose()
+    {
+        _handle.Dispose();
+        // The session outlives this call if another one is still using the handle, so the GC handle is never freed.
+        if (_onUnknownTorrent.IsAllocated) _onUnknownTorrent.Target = static (_, _) => { };
+    }
+
+    /// <summary>
+    /// Sets the handler for peers that ask for an unknown torrent, named by 40 hex digits. It runs on libtorrent's
+    /// network thread and may add the torrent without a check. It must not throw, nor wait for a thread that uses the
+    /// session. Call at most once.
+    /// </summary>
+    public void HandleUnknownTorrents(Action<string, IPEndPoint> handler)
+    {
+        _onUnknownTorrent = new GCHandle<Action<string, IPEndPoint>>(handler);
+        NativeError error;
+        var result = NativeMethods.ws_session_on_unknown_torrent(
+            _handle, &OnUnknownTorrent, GCHandle<Action<string, IPEndPoint>>.ToIntPtr(_onUnknownTorrent), &error);
+        Check(result, &error, "watch for unknown torrents");
+    }
 
     /// <summary>Returns a wrapper for the torrent with a numeric tag, even if it has not been added yet.</summary>
     public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
@@ -162,12 +183,13 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         Check(NativeMethods.ws_dht_add_node(_handle, &endpoint, &error), &error, $"add the DHT node {node}");
     }
 
-    public void DhtAnnounce(ReadOnlySpan<byte> key, int port)
+    public void DhtAnnounce(ReadOnlySpan<byte> key, int port, bool isSeed = false)
     {
         fixed (byte* bytes = key)
         {
             NativeError error;
-            Check(NativeMethods.ws_dht_announce(_handle, bytes, port, &error), &error, "announce in the DHT");
+            var result = NativeMethods.ws_dht_announce(_handle, bytes, port, isSeed ? 1 : 0, &error);
+            Check(result, &error, "announce in the DHT");
         }
     }
 
@@ -179,4 +201,9 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
             Check(NativeMethods.ws_dht_get_peers(_handle, bytes, &error), &error, "look up in the DHT");
         }
     }
+
+    [UnmanagedCallersOnly]
+    private static void OnUnknownTorrent(nint context, byte* infoHash, NativeEndpoint* peer) =>
+        GCHandle<Action<string, IPEndPoint>>.FromIntPtr(context).Target(
+            Convert.ToHexStringLower(new ReadOnlySpan<byte>(infoHash, 20)), peer->ToEndPoint());
 }

@@ -94,6 +94,8 @@ internal enum NativeAlertType
     NotListening = 17,
     Dropped = 18,
     ResumeRejected = 19,
+    PeerAccepted = 20,
+    PeerAttached = 21,
 }
 
 [StructLayout(LayoutKind.Sequential)]
@@ -120,7 +122,7 @@ internal struct NativeSaveFolder
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct NativeAddTorrentParams
 {
-    public const int ReadOnly = 1, Private = 2;
+    public const int ReadOnly = 1, Private = 2, NoCheck = 4;
 
     public ulong Tag;
     public NativeSpan Metainfo;

@@ -67,6 +67,10 @@ private:
             listen(WS_ALERT_LISTENING, listening->port, listening->socket_type);
         else if (auto const* deaf = alert_cast<listen_failed_alert>(alert))
             failed(listen(WS_ALERT_NOT_LISTENING, deaf->port, deaf->socket_type), deaf->error);
+        else if (auto const* accepted = alert_cast<incoming_connection_alert>(alert))
+            plain(WS_ALERT_PEER_ACCEPTED).data = keep(accepted->endpoint);
+        else if (auto const* attached = alert_cast<peer_connect_alert>(alert))
+            torrent(WS_ALERT_PEER_ATTACHED, *attached).data = keep(attached->endpoint);
         else if (alert_cast<alerts_dropped_alert>(alert))
             plain(WS_ALERT_DROPPED);
     }
@@ -133,7 +137,7 @@ private:
         params.merkle_tree_mask.clear();
         params.verified_leaf_hashes.clear();
         auto const bytes = lt::write_resume_data_buf(params);
-        torrent(WS_ALERT_RESUME_DATA, alert).data = keep({bytes.data(), bytes.size()});
+        torrent(WS_ALERT_RESUME_DATA, alert).data = keep(std::string_view(bytes.data(), bytes.size()));
     }
 
     void dht_peers(lt::dht_get_peers_reply_alert const& alert)
@@ -144,7 +148,7 @@ private:
             auto const* raw = reinterpret_cast<char const*>(&endpoint);
             bytes.insert(bytes.end(), raw, raw + sizeof endpoint);
         }
-        plain(WS_ALERT_DHT_PEERS).data = keep({bytes.data(), bytes.size()});
+        plain(WS_ALERT_DHT_PEERS).data = keep(std::string_view(bytes.data(), bytes.size()));
     }
 
     void count(lt::session_stats_alert const& alert)
@@ -152,6 +156,12 @@ private:
         auto const values = alert.counters();
         plain(WS_ALERT_COUNTERS).data = as_span({reinterpret_cast<char const*>(values.data()),
             static_cast<std::size_t>(values.size()) * sizeof(std::int64_t)});
+    }
+
+    ws_span keep(lt::tcp::endpoint const& peer)
+    {
+        auto const endpoint = ws::to_endpoint(peer);
+        return keep(std::string_view(reinterpret_cast<char const*>(&endpoint), sizeof endpoint));
     }
 
     ws_span keep(std::string_view text)

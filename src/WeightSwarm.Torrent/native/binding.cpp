@@ -73,15 +73,16 @@ private:
 // minutes. So the peers are forgotten; callers and announces supply them again.
 static void restart_peers(ws_session& session)
 {
-    std::lock_guard<std::mutex> lock(session.torrents_mutex);
-    for (auto& [tag, torrent] : session.torrents) {
-        if (!torrent.is_valid())
-            continue;
-        torrent.clear_peers();
-        if (torrent.status({}).is_finished)
-            continue;
-        torrent.force_reannounce(0, -1, lt::torrent_handle::ignore_min_interval);
-        torrent.force_dht_announce();
+    for (auto& torrent : session.session->get_torrents()) {
+        try {
+            torrent.clear_peers();
+            if (torrent.status({}).is_finished)
+                continue;
+            torrent.force_reannounce(0, -1, lt::torrent_handle::ignore_min_interval);
+            torrent.force_dht_announce();
+        } catch (lt::system_error const&) {
+            // The torrent has been removed since it was listed.
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 // The mainline DHT (BEP 5): nodes, announces and look-ups.
 #include "internal.hpp"
 
+#include <libtorrent/kademlia/announce_flags.hpp>
 #include <libtorrent/sha1_hash.hpp>
 
 namespace {
@@ -23,10 +24,13 @@ int32_t ws_dht_add_node(ws_session* session, ws_endpoint const* node, ws_error* 
     });
 }
 
-int32_t ws_dht_announce(ws_session* session, uint8_t const* key, int32_t port, ws_error* error) noexcept
+int32_t ws_dht_announce(ws_session* session, uint8_t const* key, int32_t port, int32_t seed, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
-        session->session->dht_announce(key_of(key), port);
+        auto flags = seed != 0 ? lt::dht::announce::seed : lt::dht::announce_flags_t{};
+        if (port == 0)
+            flags |= lt::dht::announce::implied_port;
+        session->session->dht_announce(key_of(key), port, flags);
         return 0;
     });
 }

@@ -12,12 +12,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/alert.hpp>
 #include <libtorrent/error_code.hpp>
 #include <libtorrent/session.hpp>
@@ -40,9 +42,12 @@ struct ws_session {
     // Null unless ws_session_bind was called.
     std::shared_ptr<ws::binding> binding;
 
-    // Guards torrents and removing.
+    // Guards torrents, adding and removing. Never held while waiting for the network thread, which may add torrents.
     std::mutex torrents_mutex;
     std::map<std::uint64_t, lt::torrent_handle> torrents;
+    // Torrents whose handle is not known yet, although their first alerts may already have been posted.
+    std::set<std::uint64_t> adding;
+    std::condition_variable added;
     // Removed, but libtorrent still holds them: their files may be open.
     std::vector<std::pair<std::uint64_t, lt::torrent_handle>> removing;
 
@@ -58,6 +63,10 @@ struct ws_session {
 };
 
 namespace ws {
+
+constexpr auto alert_categories = lt::alert_category::error | lt::alert_category::status
+    | lt::alert_category::storage | lt::alert_category::piece_progress | lt::alert_category::port_mapping
+    | lt::alert_category::dht_operation | lt::alert_category::peer | lt::alert_category::connect;
 
 // An error of this library itself; its message is the whole story.
 struct failure : std::runtime_error {
@@ -101,6 +110,9 @@ ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
 lt::settings_pack parse_settings(std::string_view lines);
+
+// Adds a torrent under a tag. May be called on the network thread.
+void add(ws_session& session, std::uint64_t tag, lt::add_torrent_params params);
 
 // The torrent, or a failure that names the tag.
 lt::torrent_handle find(ws_session* session, std::uint64_t tag);

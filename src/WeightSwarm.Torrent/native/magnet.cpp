@@ -16,9 +16,7 @@ int32_t ws_magnet_add(ws_session* session, uint64_t tag, ws_span magnet, ws_erro
         // Nothing of the files is wanted, and below that path nothing can be made.
         params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::duplicate_is_error;
         params.save_path = "/dev/null";
-        params.userdata = lt::client_data_t(reinterpret_cast<ws_tag*>(tag));
-        std::lock_guard<std::mutex> lock(session->torrents_mutex);
-        session->torrents[tag] = session->session->add_torrent(std::move(params));
+        ws::add(*session, tag, std::move(params));
         return 0;
     });
 }

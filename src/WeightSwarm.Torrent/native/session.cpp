@@ -13,10 +13,6 @@
 
 namespace {
 
-constexpr auto alert_categories = lt::alert_category::error | lt::alert_category::status
-    | lt::alert_category::storage | lt::alert_category::piece_progress | lt::alert_category::port_mapping
-    | lt::alert_category::dht_operation;
-
 // By default libtorrent exempts peers on local networks from the session's limits. The owner's limits hold for all.
 void apply_limits_to_all_peers(lt::session& session)
 {
@@ -55,7 +51,7 @@ lt::session_params make_params(ws_span settings, ws_span state)
     auto params = read_state(state);
     params.settings = ws::parse_settings(ws::text_of(settings));
     params.settings.set_int(lt::settings_pack::alert_mask, static_cast<int>(
-        static_cast<std::uint32_t>(alert_categories)));
+        static_cast<std::uint32_t>(ws::alert_categories)));
     params.extensions.clear();
     return params;
 }

@@ -76,7 +76,7 @@ public:
 
     lt::storage_holder new_torrent(lt::storage_params const& p, std::shared_ptr<void> const& torrent) override
     {
-        spanning_storage span{layouts_->find(p.path), {}};
+        spanning_storage span{layouts_->find(p.info_hash), {}};
         if (!span.layout)
             return inner_->new_torrent(p, torrent);
         auto const read_only = without_empty_files(p.files);
@@ -227,19 +227,19 @@ private:
 
 namespace ws {
 
-void span_layouts::set(std::string const& save_path, std::shared_ptr<span_layout const> layout)
+void span_layouts::set(lt::sha1_hash const& torrent, std::shared_ptr<span_layout const> layout)
 {
     std::lock_guard<std::mutex> lock(mutex_);
     if (layout)
-        layouts_[save_path] = std::move(layout);
+        layouts_[torrent] = std::move(layout);
     else
-        layouts_.erase(save_path);
+        layouts_.erase(torrent);
 }
 
-std::shared_ptr<span_layout const> span_layouts::find(std::string const& save_path) const
+std::shared_ptr<span_layout const> span_layouts::find(lt::sha1_hash const& torrent) const
 {
     std::lock_guard<std::mutex> lock(mutex_);
-    auto const found = layouts_.find(save_path);
+    auto const found = layouts_.find(torrent);
     return found == layouts_.end() ? nullptr : found->second;
 }
 

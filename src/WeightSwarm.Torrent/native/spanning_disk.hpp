@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <libtorrent/session_params.hpp>
+#include <libtorrent/sha1_hash.hpp>
 
 namespace ws {
 
@@ -25,16 +26,16 @@ struct span_layout {
     std::vector<std::uint8_t> piece_folders;
 };
 
-// The layouts of the torrents that span folders, by the save path that libtorrent knows. Thread-safe.
+// The layouts of the torrents that span folders, while they are being added, by info-hash. Thread-safe.
 class span_layouts {
 public:
     // A null layout means that the torrent has only its save path.
-    void set(std::string const& save_path, std::shared_ptr<span_layout const> layout);
-    std::shared_ptr<span_layout const> find(std::string const& save_path) const;
+    void set(lt::sha1_hash const& torrent, std::shared_ptr<span_layout const> layout);
+    std::shared_ptr<span_layout const> find(lt::sha1_hash const& torrent) const;
 
 private:
     mutable std::mutex mutex_;
-    std::map<std::string, std::shared_ptr<span_layout const>> layouts_;
+    std::map<lt::sha1_hash, std::shared_ptr<span_layout const>> layouts_;
 };
 
 // Wraps a disk implementation so that it supports those layouts.

@@ -88,11 +88,12 @@ lt::add_torrent_params make_params(ws_add const& add)
     params.renamed_files.clear();
     params.save_path = std::string(ws::text_of(add.save_folder));
     params.storage_mode = lt::storage_mode_sparse;
-    params.userdata = lt::client_data_t(reinterpret_cast<ws_tag*>(add.tag));
     params.upload_limit = add.upload_limit > 0 ? add.upload_limit : -1;
     params.download_limit = add.download_limit > 0 ? add.download_limit : -1;
     params.max_connections = add.max_connections > 0 ? add.max_connections : -1;
     set_flags(params, (add.flags & WS_ADD_READ_ONLY) != 0, (add.flags & WS_ADD_PRIVATE) != 0);
+    if ((add.flags & WS_ADD_NO_CHECK) != 0)
+        params.flags |= lt::torrent_flags::no_verify_files;
     set_priorities(params, add.priorities);
     set_have(params, add.have);
     return params;
@@ -115,16 +116,40 @@ void register_folders(ws_session& session, ws_add const& add, lt::add_torrent_pa
             session.cut_folders->set(layout->folders.back().path, folder->slice_pieces);
         }
     }
-    session.span_layouts->set(params.save_path, std::move(layout));
+    session.span_layouts->set(params.info_hashes.get_best(), std::move(layout));
 }
 
 } // namespace
 
 namespace ws {
 
+void add(ws_session& session, std::uint64_t tag, lt::add_torrent_params params)
+{
+    if (tag == 0)
+        throw failure("a torrent's tag must not be 0");
+    params.userdata = lt::client_data_t(reinterpret_cast<ws_tag*>(tag));
+    std::unique_lock<std::mutex> lock(session.torrents_mutex);
+    session.adding.insert(tag);
+    lock.unlock();
+    lt::torrent_handle handle;
+    std::exception_ptr problem;
+    try {
+        handle = session.session->add_torrent(std::move(params));
+    } catch (...) {
+        problem = std::current_exception();
+    }
+    lock.lock();
+    session.adding.erase(tag);
+    session.added.notify_all();
+    if (problem)
+        std::rethrow_exception(problem);
+    session.torrents[tag] = std::move(handle);
+}
+
 lt::torrent_handle find(ws_session* session, std::uint64_t tag)
 {
-    std::lock_guard<std::mutex> lock(session->torrents_mutex);
+    std::unique_lock<std::mutex> lock(session->torrents_mutex);
+    session->added.wait(lock, [&] { return session->adding.count(tag) == 0; });
     auto const found = session->torrents.find(tag);
     if (found == session->torrents.end())
         throw failure("torrent " + std::to_string(tag) + " is unknown");
@@ -138,13 +163,11 @@ extern "C" {
 int32_t ws_torrent_add(ws_session* session, ws_add const* add, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
-        if (add->tag == 0)
-            throw ws::failure("a torrent's tag must not be 0");
         auto params = make_params(*add);
-        // Under the lock: the thread that pops may see the torrent's first alert before add_torrent returns.
-        std::lock_guard<std::mutex> lock(session->torrents_mutex);
+        auto const hash = params.info_hashes.get_best();
         register_folders(*session, *add, params);
-        session->torrents[add->tag] = session->session->add_torrent(std::move(params));
+        ws::add(*session, add->tag, std::move(params));
+        session->span_layouts->set(hash, nullptr);
         return 0;
     });
 }

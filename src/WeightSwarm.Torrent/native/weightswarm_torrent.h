@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 4
+#define WS_ABI_VERSION 5
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -74,6 +74,8 @@ enum ws_alert_type {
     WS_ALERT_NOT_LISTENING = 17,     /* a = port, b = 0 TCP, 1 UDP, code, message */
     WS_ALERT_DROPPED = 18,           /* the queue overflowed: any other alert may be missing */
     WS_ALERT_RESUME_REJECTED = 19,   /* tag, code, text = file, message; a check of all files follows */
+    WS_ALERT_PEER_ACCEPTED = 20,     /* data = ws_endpoint of an incoming connection, before its handshake */
+    WS_ALERT_PEER_ATTACHED = 21,     /* tag, data = ws_endpoint of a peer that has joined the torrent */
 };
 
 typedef struct ws_alert {
@@ -89,7 +91,8 @@ typedef struct ws_alert {
 
 enum ws_add_flags {
     WS_ADD_READ_ONLY = 1, /* never request a piece, never create or write a file */
-    WS_ADD_PRIVATE = 2 /* no DHT, no peer exchange, no local discovery */
+    WS_ADD_PRIVATE = 2, /* no DHT, no peer exchange, no local discovery */
+    WS_ADD_NO_CHECK = 4 /* trust the have-bitmap without looking at the files; peers are accepted at once */
 };
 
 /* One of the save folders of a torrent that spans several (spanning_disk.hpp). */
@@ -184,6 +187,19 @@ WS_API int32_t ws_session_pause(ws_session* session, ws_error* error) WS_NOEXCEP
 WS_API int32_t ws_session_resume(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API void ws_session_destroy(ws_session* session) WS_NOEXCEPT;
 
+/* Called on libtorrent's network thread when a peer's plaintext handshake names an unknown torrent by these 20 bytes.
+ * It may call ws_torrent_add with WS_ADD_NO_CHECK, and the peer then joins that torrent. It must not wait for any
+ * thread that uses the session. */
+typedef void (*ws_unknown_torrent)(void* context, const uint8_t* info_hash, const ws_endpoint* peer);
+WS_API int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent callback, void* context,
+    ws_error* error) WS_NOEXCEPT;
+/* Adds a torrent that has only its info-hashes (v2 may be empty). It transfers nothing, but an encrypted handshake for
+ * it succeeds and raises WS_ALERT_PEER_ATTACHED. Remove it with ws_torrent_remove. */
+WS_API int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span v1, ws_span v2,
+    ws_error* error) WS_NOEXCEPT;
+/* Returns the process's freed heap memory to the system. */
+WS_API void ws_trim_memory(void) WS_NOEXCEPT;
+
 /* Alerts. Wait answers 1 when there are alerts, 0 after ms milliseconds (below zero: no limit) or ws_wake. */
 WS_API int32_t ws_wait_alerts(ws_session* session, int32_t ms, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_pop_alerts(ws_session* session, const ws_alert** alerts, ws_error* error) WS_NOEXCEPT;
@@ -198,9 +214,11 @@ WS_API int32_t ws_map_port(ws_session* session, int32_t port, int32_t* mappings,
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_unmap_port(ws_session* session, int32_t mapping, ws_error* error) WS_NOEXCEPT;
 
-/* DHT. key: 20 bytes. Answers to get_peers come as WS_ALERT_DHT_PEERS. */
+/* DHT. key: 20 bytes. The peers found come as WS_ALERT_DHT_PEERS. Announcing port 0 names the session's own UDP port;
+ * seed != 0 says that this peer has the whole torrent. */
 WS_API int32_t ws_dht_add_node(ws_session* session, const ws_endpoint* node, ws_error* error) WS_NOEXCEPT;
-WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, ws_error* error) WS_NOEXCEPT;
+WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, int32_t seed,
+    ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_dht_get_peers(ws_session* session, const uint8_t* key, ws_error* error) WS_NOEXCEPT;
 
 /* Metainfo. */

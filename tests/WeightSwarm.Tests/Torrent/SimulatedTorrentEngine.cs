@@ -37,7 +37,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation) => Run(() =>
     {
-        var metainfo = SimulatedMetainfo.Read(spec.Metainfo);
+        var metainfo = SimulatedMetainfo.Read(spec.ReadMetainfo());
         if (!Path.IsPathFullyQualified(spec.SaveFolder))
             throw new TorrentEngineException($"The save folder '{spec.SaveFolder}' is not an absolute path.");
         if (!spec.PiecePriorities.IsEmpty)
@@ -132,6 +132,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task<IReadOnlyList<IPEndPoint>> DhtLookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation) => Task.FromResult(_swarm.LookUp(key));
+
+    public Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation) => Task.CompletedTask;
 
     public Task PreferUtpAsync(CancellationToken cancellation) => Task.CompletedTask;
 

@@ -7,9 +7,9 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// A forward-only bencode writer (BEP 3). It does not validate: the caller must write dictionary keys in ascending byte
 /// order and close every container.
 /// </summary>
-internal sealed class BencodeWriter
+internal sealed class BencodeWriter(int capacity = 256)
 {
-    private readonly ArrayBufferWriter<byte> _out = new();
+    private readonly ArrayBufferWriter<byte> _out = new(capacity);
 
     public BencodeWriter Dictionary() => Raw("d"u8);
 

@@ -7,7 +7,8 @@ public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
 
 /// <summary>
 /// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
-/// v2 only, whose info dictionary contains only names, sizes and hashes.
+/// v2 only, whose info dictionary contains only names, sizes and hashes. In a copy from <see cref="WithoutHashes"/>,
+/// the members that need piece hashes throw whatever its loader throws.
 /// </summary>
 public sealed class Metainfo
 {
@@ -18,10 +19,12 @@ public sealed class Metainfo
     /// <summary>Maximum number of pieces.</summary>
     public const int MaxPieces = 1 << 20;
 
-    private readonly ReadOnlyMemory<byte> _info;
-    private readonly ReadOnlyMemory<byte> _layers;
-    private readonly ReadOnlyMemory<byte> _piecesV1;
-    private readonly ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> _layersByRoot;
+    // Room for the keys and hints around the hashes, so that the buffer need not grow.
+    private const int SpareBytes = 4096;
+
+    private readonly MetainfoHashes? _hashes;
+    private readonly Func<Metainfo>? _load;
+    private readonly ImmutableArray<byte> _version1InfoHash;
 
     internal Metainfo(ParsedMetainfoFields parts)
     {
@@ -32,17 +35,28 @@ public sealed class Metainfo
         Pieces = parts.Files[^1].FirstPiece + parts.Files[^1].Pieces;
         InfoHashV1 = parts.InfoHashV1;
         InfoHashV2 = parts.InfoHashV2;
-        _info = parts.Info;
-        _layers = parts.Layers;
-        _piecesV1 = parts.PiecesV1;
-        _layersByRoot = parts.LayersByRoot;
+        _hashes = parts.Hashes;
+    }
+
+    private Metainfo(Metainfo full, Func<Metainfo> load)
+    {
+        (Name, PieceLength, Files, Bytes, Pieces) = (full.Name, full.PieceLength, full.Files, full.Bytes, full.Pieces);
+        (InfoHashV1, InfoHashV2) = (full.InfoHashV1, full.InfoHashV2);
+        (_version1InfoHash, _load) = (full.GetVersion1InfoHash(), load);
     }
 
     /// <summary>
     /// Parses and validates an untrusted .torrent of at most <see cref="MaxBytes"/>, copying the bytes. Trackers, web
     /// seeds and comments are ignored; see <see cref="ToEngineBytes"/>.
     /// </summary>
-    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes);
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes, isTrusted: false);
+
+    /// <summary>
+    /// Parses a .torrent without checking its piece layers against their roots, which is most of the work. The result
+    /// refers to <paramref name="bytes"/> instead of copying them.
+    /// </summary>
+    public static MetainfoParseResult ParseTrusted(ReadOnlyMemory<byte> bytes) =>
+        MetainfoParser.Parse(bytes, isTrusted: true);
 
     /// <summary>The torrent's name, which is the folder that contains its files.</summary>
     public string Name { get; }
@@ -60,9 +74,20 @@ public sealed class Metainfo
     public Hash256 InfoHashV2 { get; }
     /// <summary>Whether the torrent also has v1 data, so that v1 clients can use it.</summary>
     public bool IsHybrid => !InfoHashV1.IsEmpty;
+    /// <summary>Whether this object holds the piece hashes, rather than loading them on demand.</summary>
+    public bool HasHashes => _hashes is not null;
+
+    private MetainfoHashes Hashes => _hashes ?? _load!().Hashes;
+
+    /// <summary>
+    /// Returns a copy that holds only the file list and the info-hashes, and gets the complete metainfo from
+    /// <paramref name="load"/> each time that it needs a piece hash.
+    /// </summary>
+    public Metainfo WithoutHashes(Func<Metainfo> load) => new(this, load);
 
     /// <summary>Returns a piece's 20-byte SHA-1, over <see cref="GetPieceV1Bytes"/> bytes; empty if v2 only.</summary>
-    public ReadOnlySpan<byte> GetPieceHashV1(int piece) => IsHybrid ? _piecesV1.Span.Slice(piece * 20, 20) : default;
+    public ReadOnlySpan<byte> GetPieceHashV1(int piece) =>
+        IsHybrid ? Hashes.PiecesV1.Span.Slice(piece * 20, 20) : default;
 
     /// <summary>Returns the number of bytes that a piece's v1 hash covers: file data plus zero padding.</summary>
     public long GetPieceV1Bytes(int piece)
@@ -92,7 +117,7 @@ public sealed class Metainfo
 
     /// <summary>Returns a file's piece layer, one hash per piece. Empty for a file of at most one piece.</summary>
     public ReadOnlySpan<byte> GetPieceLayer(MetainfoFile file) =>
-        file.Pieces > 1 ? _layersByRoot[file.PiecesRoot].Span : default;
+        file.Pieces > 1 ? Hashes.LayersByRoot[file.PiecesRoot].Span : default;
 
     /// <summary>Returns the index of the file that contains a piece. Empty files have no pieces.</summary>
     public int GetFileIndex(int piece)
@@ -116,9 +141,11 @@ public sealed class Metainfo
     /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
     public byte[] ToEngineBytes(TorrentSourceHints? hints = null)
     {
-        var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Raw(_info.Span);
+        var hashes = Hashes;
+        var writer = new BencodeWriter(hashes.Info.Length + hashes.Layers.Length + SpareBytes)
+            .Dictionary().Bytes("info"u8).Raw(hashes.Info.Span);
         hints?.WriteNodes(writer);
-        writer.Bytes("piece layers"u8).Raw(_layers.Span);
+        writer.Bytes("piece layers"u8).Raw(hashes.Layers.Span);
         hints?.WriteWebSeed(writer);
         return writer.End().ToArray();
     }
@@ -131,20 +158,32 @@ public sealed class Metainfo
     /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
     public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null)
     {
-        var info = BencodeDocument.Parse(_info, MetainfoParser.Limits, out _);
-        if (info is null || !info.Root.TryGet("files"u8, out var files))
+        if (!IsHybrid)
             throw new InvalidOperationException($"{Name} is not a hybrid torrent, so no v1 torrent can be derived");
-        var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Dictionary()
-            .Bytes("files"u8).Raw(files.Span).Bytes("name"u8).Text(Name)
-            .Bytes("piece length"u8).Number(PieceLength).Bytes("pieces"u8).Bytes(_piecesV1.Span)
-            .End();
+        var hashes = Hashes;
+        var writer = new BencodeWriter(hashes.Info.Length + SpareBytes).Dictionary().Bytes("info"u8)
+            .Raw(WriteVersion1Head(hashes)).Raw(hashes.PiecesV1.Span).End();
         hints?.WriteNodes(writer);
         hints?.WriteWebSeed(writer);
         return writer.End().ToArray();
     }
+
+    /// <summary>Returns the 20-byte info-hash of <see cref="ToVersion1Bytes"/>; empty if v2 only.</summary>
+    public ImmutableArray<byte> GetVersion1InfoHash() => _hashes is null ? _version1InfoHash
+        : IsHybrid ? [.. Sha1.Compute(WriteVersion1Head(_hashes), _hashes.PiecesV1.Span, "e"u8)] : [];
+
+    /// <summary>Writes the v1 info dictionary up to its first piece hash.</summary>
+    private byte[] WriteVersion1Head(MetainfoHashes hashes) => new BencodeWriter().Dictionary()
+        .Bytes("files"u8).Raw(hashes.FilesV1.Span).Bytes("name"u8).Text(Name)
+        .Bytes("piece length"u8).Number(PieceLength).Bytes("pieces"u8)
+        .Raw(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{hashes.PiecesV1.Length}:"))).ToArray();
 }
 
 internal sealed record ParsedMetainfoFields(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
-    Hash256 InfoHashV2, ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> PiecesV1,
-    ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayersByRoot);
+    Hash256 InfoHashV2, MetainfoHashes Hashes);
+
+/// <summary>The bulk of a .torrent, as slices of its bytes. The v1 members are empty if it is v2 only.</summary>
+internal sealed record MetainfoHashes(
+    ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> FilesV1,
+    ReadOnlyMemory<byte> PiecesV1, ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayersByRoot);

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// Parses untrusted metainfo and stops at the first error. Validates everything before the engine sees it, because
 /// libtorrent 2.0.8 reads out of bounds on a hybrid without v1 pieces (libtorrent pull request 8759).
 /// </summary>
-internal sealed class MetainfoParser
+internal sealed class MetainfoParser(bool checksLayers)
 {
     // Depth: a path plus the levels around the file tree. Tokens: one per key and value of the largest model.
     internal static readonly BencodeLimits Limits = new(ModelPath.MaxSegments + 8, 6_000_000);
@@ -24,13 +24,13 @@ internal sealed class MetainfoParser
 
     private sealed record TreeFile(string Path, long Bytes, Hash256 Root);
 
-    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes)
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes, bool isTrusted)
     {
         if (bytes.Length > Metainfo.MaxBytes)
             return Reject($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
-        var document = BencodeDocument.Parse(bytes.ToArray(), Limits, out var reason);
+        var document = BencodeDocument.Parse(isTrusted ? bytes : bytes.ToArray(), Limits, out var reason);
         if (document is null) return Reject($"it is not canonical bencoding: {reason}");
-        var parser = new MetainfoParser();
+        var parser = new MetainfoParser(checksLayers: !isTrusted);
         var parts = parser.Read(document.Root);
         return parts is null ? Reject(parser._error) : new MetainfoParseResult(new Metainfo(parts), "");
     }
@@ -153,7 +153,7 @@ internal sealed class MetainfoParser
             if (layer.Length != (long)file.Pieces * Hash256.Size)
                 return FailLayers(
                     $"the piece layer of '{file.Path}' has {layer.Length} bytes, not {file.Pieces} hashes");
-            if (!verified.Add(file.PiecesRoot)) continue;
+            if (!verified.Add(file.PiecesRoot) || !checksLayers) continue;
             if (MerkleTree.ComputeLargeFileRoot(layer.Span, _pieceLength) != file.PiecesRoot)
                 return FailLayers($"the piece layer of '{file.Path}' does not match its pieces root");
         }
@@ -178,7 +178,9 @@ internal sealed class MetainfoParser
         }
         return new ParsedMetainfoFields(
             _name, _pieceLength, files, hasFiles ? [.. Sha1.Compute(info.Span)] : [], Hash256.Compute(info.Span),
-            info.Memory, layerNode.Memory, hashes, layers.ToImmutableSortedDictionary());
+            new MetainfoHashes(
+                info.Memory, layerNode.Memory, hasFiles ? list.Memory : default, hashes,
+                layers.ToImmutableSortedDictionary()));
     }
 
     private SortedDictionary<Hash256, ReadOnlyMemory<byte>>? FailLayers(string error)

@@ -15,4 +15,15 @@ public static class Sha1
     /// <summary>Computes the 20-byte SHA-1 of the data.</summary>
     [SuppressMessage("Security", "CA5350", Justification = "BEP 3 prescribes SHA-1")]
     public static byte[] Compute(ReadOnlySpan<byte> data) => SHA1.HashData(data);
+
+    /// <summary>Computes the SHA-1 of three parts, without copying them into one.</summary>
+    [SuppressMessage("Security", "CA5350", Justification = "BEP 3 prescribes SHA-1")]
+    public static byte[] Compute(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);
+        hash.AppendData(head);
+        hash.AppendData(body);
+        hash.AppendData(tail);
+        return hash.GetHashAndReset();
+    }
 }

@@ -46,12 +46,8 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmCoreWorkQue
         return link.ToString();
     }
 
-    private static string ComputeV1Hash(Metainfo metainfo)
-    {
-        // The info dictionary is between "d4:info" and the last "e".
-        var torrent = metainfo.ToVersion1Bytes();
-        return Convert.ToHexStringLower(Sha1.Compute(torrent.AsSpan(7..^1)).AsSpan());
-    }
+    private static string ComputeV1Hash(Metainfo metainfo) =>
+        Convert.ToHexStringLower(metainfo.GetVersion1InfoHash().AsSpan());
 
     /// <summary>Returns the model's origin URL as a web seed; null if it has none that this daemon would use.</summary>
     private Uri? GetWebSeed(ValidatedModelMetadata content) =>

@@ -60,7 +60,7 @@ internal sealed class VerifyHandler(
             Fault = FormatFault(bad.Fault),
             Detail = bad.Detail,
             Mending = !holding.Model.InPlace && table.Find(holding.Model.Key) is { Folder.IsWritable: true }
-                && bad.Fault is not (PieceFault.Unreadable or PieceFault.TooManyOpenFiles),
+                && bad.Fault != PieceFault.Unreadable && !bad.IsInconclusive,
         }));
         return result;
     }

@@ -7,12 +7,14 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Imports the recovery metadata of each donated folder when it appears: at startup, when it is donated, and when its
-/// disk returns. Polling the folders also answers a <see cref="DonatedFolderInUseCheck"/> (a check whether a daemon is
-/// using the folder) while the replica storage layer is busy.
+/// disk returns. It does so again when a stored .torrent has been lost. Polling the folders also answers a
+/// <see cref="DonatedFolderInUseCheck"/> (a check whether a daemon is using the folder) while the replica storage layer
+/// is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
-    Clock clock, BackgroundFailureHandler failure, ILogger<RecoveryMetadataImportLoop> log) : BackgroundLoop(failure)
+    NodeStore store, Clock clock, BackgroundFailureHandler failure, ILogger<RecoveryMetadataImportLoop> log)
+    : BackgroundLoop(failure)
 {
     private const long RetryMs = 600_000;
 
@@ -23,8 +25,11 @@ internal sealed partial class RecoveryMetadataImportLoop(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
+        var failures = 0;
         while (true)
         {
+            if (store.Content.Metainfos.Failures is var now && now != failures) _dueMs.Clear();
+            failures = now;
             var present = ledger.GetStatus().Where(s => s.State != DonatedFolderState.Away).Select(s => s.Donation)
                 .ToList();
             foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);

@@ -6,7 +6,12 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
-internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo);
+internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo)
+{
+    /// <summary>Returns the metadata for long-term use, with its piece hashes left in the store.</summary>
+    public ValidatedModelMetadata Detach(ContentAddressedStore store) =>
+        Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
+}
 
 /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
 internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
@@ -29,13 +34,28 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
+    /// <summary>
+    /// Like <see cref="Read"/>, for a .torrent that this node already uses. It is much faster, and leaves the piece
+    /// hashes in the store.
+    /// </summary>
+    internal static (ValidatedModelMetadata? Content, string Problem) ReadKnown(
+        ContentAddressedStore store, Entry entry) =>
+        store.Metainfos.ReadDetached(entry.MetainfoHash) is { } metainfo
+        && store.Read(entry.ManifestHash).Bytes is { } manifest
+            ? Check(entry, manifest, metainfo) : Read(store, entry);
+
     /// <summary>Parses and cross-checks the metadata; returns null and the reason on any mismatch.</summary>
     public static (ValidatedModelMetadata? Content, string Problem) Check(
         Entry entry, byte[] manifestBytes, byte[] torrentBytes)
     {
         var parsed = Metainfo.Parse(torrentBytes);
-        if (parsed.Metainfo is not { } metainfo) return (null,
-            $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
+        return parsed.Metainfo is { } metainfo ? Check(entry, manifestBytes, metainfo)
+            : (null, $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
+    }
+
+    private static (ValidatedModelMetadata? Content, string Problem) Check(
+        Entry entry, byte[] manifestBytes, Metainfo metainfo)
+    {
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest) return (null,
             $"the manifest of {entry.Model} is invalid: {read.Reason}");

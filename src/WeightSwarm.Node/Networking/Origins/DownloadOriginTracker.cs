@@ -113,7 +113,13 @@ internal sealed class DownloadOriginTracker : IDisposable
     }
 
     /// <summary>Revokes a web seed token, so that its URL stops working.</summary>
-    internal void RevokeToken(string token) => _modelsByToken.TryRemove(token, out _);
+    internal void RevokeToken(string token)
+    {
+        // A model's state holds its metadata, and is worth keeping only while it records a failure.
+        if (_modelsByToken.TryRemove(token, out var model) && model.Health.Diagnostic is null
+            && !_modelsByToken.Values.Contains(model))
+            _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
+    }
 
     /// <summary>Returns the circuit breaker and concurrency limit of the server that hosts a download origin.</summary>
     internal DownloadOriginThrottle GetServer(Origin origin) =>

@@ -15,6 +15,8 @@ internal sealed class ModelDownloadOriginState(
 
     public string Name => content.Entry.Model;
 
+    public Hash256 ModelId => content.Entry.ModelId;
+
     public Origin Origin => origin;
 
     public DownloadOriginThrottle Server => server;

@@ -59,7 +59,7 @@ internal sealed partial class TunnelAcceptor(
         if (request.Bittorrent)
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await ConnectToEngineAsync(socket, timeout.Token);
+            await ConnectToEngineAsync(socket, tunnel.Peer, request, timeout.Token);
             await using var local = new NetworkStream(socket);
             await StreamSplice.RunAsync(tunnel.Stream, local, beforeWrite: null, stopping);
         }
@@ -70,16 +70,23 @@ internal sealed partial class TunnelAcceptor(
         }
     }
 
-    private async Task ConnectToEngineAsync(Socket socket, CancellationToken cancellation)
+    private async Task ConnectToEngineAsync(
+        Socket socket, NodeId peer, TunnelRequest request, CancellationToken cancellation)
     {
-        var address = options.LocalAddress;
-        // libtorrent takes two peers with the same address and listen port for one, and drops the second.
+        var (address, peerAddress) = (options.LocalAddress, ToLoopbackAddress(peer.Hash.ToArray()));
+        // A tunnel carries one connection, so its encrypted handshake cannot be retried in plaintext.
+        var namesModel = Hash256.TryRead(request.Model.Span, out var model);
+        if (namesModel) await engine.Engine.ExpectPeerAsync(model.ToString(), peerAddress, cancellation);
+        // libtorrent takes two peers with the same address and listen port for one, and drops the second. A peer that
+        // names no model keeps one address, so that the engine notices its repeated attempts.
         if (address.AddressFamily == AddressFamily.InterNetwork)
-            socket.Bind(new IPEndPoint(new IPAddress([127, NextOctet(), NextOctet(), NextOctet()]), 0));
+            socket.Bind(new IPEndPoint(
+                namesModel ? ToLoopbackAddress(RandomNumberGenerator.GetBytes(3)) : peerAddress, 0));
         await socket.ConnectAsync(address, engine.Engine.ListenPort, cancellation);
-
-        static byte NextOctet() => (byte)RandomNumberGenerator.GetInt32(1, 255);
     }
+
+    private static IPAddress ToLoopbackAddress(byte[] seed) =>
+        new([127, .. seed[..3].Select(value => (byte)(1 + value % 254))]);
 
     private static CancellationTokenSource CreateSetupTimeout(CancellationToken stopping)
     {

@@ -47,7 +47,12 @@ internal sealed partial class TunnelDialer(
                     : await RequestAsync(via, target, model, timeout.Token);
                 tunnel = await transport.SecureAsClientAsync(outer, target, timeout.Token);
                 await tunnel.Stream.WriteMessageAsync(
-                    new TunnelRequest { Bittorrent = model is not null }, timeout.Token);
+                    new TunnelRequest
+                    {
+                        Bittorrent = model is not null,
+                        Model = ByteString.CopyFrom(model?.ToArray() ?? []),
+                    },
+                    timeout.Token);
                 LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
                 return tunnel;
             }

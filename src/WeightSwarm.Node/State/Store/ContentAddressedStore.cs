@@ -1,3 +1,4 @@
+using System.Buffers;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
@@ -15,7 +16,11 @@ internal enum ContentReadOutcome
 }
 
 /// <summary>The result of reading by hash: the bytes (null unless found) and an error for the log, if any.</summary>
-internal sealed record ContentReadResult(ContentReadOutcome Outcome, byte[]? Bytes, string Detail);
+internal sealed record ContentReadResult(ContentReadOutcome Outcome, byte[]? Bytes, string Detail)
+{
+    /// <summary>Why the file was <see cref="ContentReadOutcome.Unreadable"/>; otherwise null.</summary>
+    public Exception? Error { get; init; }
+}
 
 /// <summary>
 /// Stores manifests and .torrent files by SHA-256, as content/HH/HASH under the state folder. Files are written
@@ -30,6 +35,7 @@ internal sealed class ContentAddressedStore
 
     internal ContentAddressedStore(string stateFolder)
     {
+        Metainfos = new StoredMetainfoCache(this);
         _content = Path.Combine(stateFolder, "content");
         _quarantine = Path.Combine(stateFolder, "quarantine");
         Directory.CreateDirectory(_content);
@@ -37,6 +43,9 @@ internal sealed class ContentAddressedStore
             foreach (var leftover in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix))
                 File.Delete(leftover);
     }
+
+    /// <summary>The parsed form of the .torrent files in this store.</summary>
+    public StoredMetainfoCache Metainfos { get; }
 
     /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
@@ -70,10 +79,34 @@ internal sealed class ContentAddressedStore
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new ContentReadResult(ContentReadOutcome.Unreadable, null, $"{path}: {e.Message}");
+            return new ContentReadResult(ContentReadOutcome.Unreadable, null, $"{path}: {e.Message}") { Error = e };
         }
         return Hash256.Compute(bytes) == hash ? new ContentReadResult(ContentReadOutcome.Found, bytes, "")
             : Quarantine(hash, path);
+    }
+
+    /// <summary>
+    /// Passes verified content to a function in a pooled buffer, to which the result must not refer. Returns null on any
+    /// failure; <see cref="Read"/> gives the reason.
+    /// </summary>
+    public T? Use<T>(Hash256 hash, Func<ReadOnlyMemory<byte>, T?> use) where T : class
+    {
+        if (GetSize(hash) is not ({ } size and <= int.MaxValue)) return null;
+        var buffer = ArrayPool<byte>.Shared.Rent((int)size);
+        try
+        {
+            using var file = File.OpenHandle(GetPath(hash));
+            var bytes = buffer.AsMemory(0, RandomAccess.Read(file, buffer.AsSpan(0, (int)size), 0));
+            return Hash256.Compute(bytes.Span) == hash ? use(bytes) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>

@@ -70,7 +70,7 @@ internal sealed partial class PossessionProofServer(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
-            if (!DiskErrorClassifier.IsOutOfDescriptors(e)
+            if (e is not PieceHashesUnavailableException && !DiskErrorClassifier.IsOutOfDescriptors(e)
                 && !(e is IOException io && DiskErrorClassifier.IsLocked(io)))
                 replicas.ReportFailedAudit(local, challenge.Slice);
             return null;

@@ -48,7 +48,10 @@ internal sealed partial class LocalModelContentResolver(
         table.GetContent(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
         && CatalogueEntryValidator.Validate(entry, loaded.Metainfo, loaded.Manifest) is null
             ? (LocalCatalogueEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
-            : ModelMetadataProvider.Read(store.Content, entry);
+            : store.Entries.Get(entry.ModelId)?.MetainfoHash is not { } known || known == entry.MetainfoHash
+                ? ModelMetadataProvider.ReadKnown(store.Content, entry)
+                // A replacement is checked in full before the model gives up a .torrent that works.
+                : ModelMetadataProvider.Read(store.Content, entry);
 
     private async Task<ReplicaWorkQueue.Work?> FetchAsync(Entry entry, CancellationToken stopping)
     {

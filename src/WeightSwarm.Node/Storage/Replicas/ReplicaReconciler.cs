@@ -31,6 +31,7 @@ internal sealed partial class ReplicaReconciler(
     /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
+        await UnloadUnprovableAsync(stopping);
         var models = store.Models.ListIds();
         foreach (var gone in _applied.Keys.Where(model => !models.Contains(model))) _applied.Remove(gone);
         foreach (var (model, listing) in await listings.FindAsync(models, stopping))
@@ -84,6 +85,20 @@ internal sealed partial class ReplicaReconciler(
         work.Done.SetFromTask(replaced);
     }
 
+    /// <summary>
+    /// Unloads the models whose stored .torrent has been lost. Without it they can be neither served nor verified, so
+    /// they must not count as copies. They are loaded again once the file has been replaced.
+    /// </summary>
+    private async Task UnloadUnprovableAsync(CancellationToken stopping)
+    {
+        foreach (var hash in store.Content.Metainfos.TakeFailed())
+            foreach (var replica in table.Models.Values.Where(replica => replica.Entry.MetainfoHash == hash))
+            {
+                LogTorrentLost(replica.Entry.Model);
+                await loader.UnloadAsync(replica.Entry.ModelId, stopping);
+            }
+    }
+
     private async Task ReconcileAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
@@ -128,7 +143,7 @@ internal sealed partial class ReplicaReconciler(
             && (!isShared || replica.IsPrivate == listing.IsPrivate))
         {
             store.Entries.Replace(content.Entry);
-            (replica.Content, replica.Listing) = (content, listing.State);
+            (replica.Content, replica.Listing) = (content.Detach(store.Content), listing.State);
             return isFinal;
         }
         // A model on an unavailable disk is not loaded, but may still have a holding.
@@ -141,6 +156,10 @@ internal sealed partial class ReplicaReconciler(
     [LoggerMessage(2021, LogLevel.Information,
         "{Folder} has files of {Model} that are not in the database: verifying them")]
     private partial void LogRebuilding(string model, string folder);
+
+    [LoggerMessage(2119, LogLevel.Warning,
+        "The stored .torrent of {Model} is missing or corrupt; the model is not served until it has been replaced")]
+    private partial void LogTorrentLost(string model);
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
     private partial void LogNotShared(string model, ModelCatalogueState state);

@@ -55,7 +55,8 @@ internal sealed class TorrentEngineEventHandler(
     }
 
     private LocalReplica? FindReplica(TorrentEvent engineEvent) =>
-        table.Models.Values.FirstOrDefault(c => c.Key == engineEvent.Key && c.Addition == engineEvent.AdditionId);
+        Hash256.TryParseHex(engineEvent.Key, out var model) && table.Models.TryGetValue(model, out var replica)
+            && replica.Key == engineEvent.Key && replica.Addition == engineEvent.AdditionId ? replica : null;
 
     private async Task OnPieceVerifiedAsync(LocalReplica replica, int piece, CancellationToken stopping)
     {
@@ -80,5 +81,7 @@ internal sealed class TorrentEngineEventHandler(
             return;
         foreach (var slice in replica.Held.Slices.Where(slice => !replica.Pieces.IsComplete(slice)))
             holdings.MarkSuspect(replica, slice, $"its pieces are no longer in {replica.GetFolder(slice).Key.Folder}");
+        // The engine raises no event for the pieces that it was given as verified.
+        foreach (var slice in replica.Fetching.Slices) flusher.FlushIfComplete(replica, slice, stopping);
     }
 }

@@ -23,6 +23,8 @@ public enum PieceFault
 
     /// <summary>The file could not be opened for lack of file descriptors, which says nothing about it.</summary>
     TooManyOpenFiles,
+    /// <summary>The model's stored .torrent could not be read, which says nothing about the piece.</summary>
+    NoHash,
 }
 
 /// <summary>
@@ -31,9 +33,13 @@ public enum PieceFault
 /// </summary>
 internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail)
 {
+    /// <summary>Whether the piece could not be checked for now, and may well be intact.</summary>
+    public bool IsInconclusive => Fault is PieceFault.TooManyOpenFiles or PieceFault.NoHash;
+
     /// <summary>Returns the fault that corresponds to an error from opening or reading a file.</summary>
     public static PieceFault Classify(Exception error) =>
-        error is IOException io && DiskErrorClassifier.IsDiskError(io) ? PieceFault.Unreadable
+        error is PieceHashesUnavailableException ? PieceFault.NoHash
+        : error is IOException io && DiskErrorClassifier.IsDiskError(io) ? PieceFault.Unreadable
         : DiskErrorClassifier.IsOutOfDescriptors(error) ? PieceFault.TooManyOpenFiles : PieceFault.AccessDenied;
 }
 

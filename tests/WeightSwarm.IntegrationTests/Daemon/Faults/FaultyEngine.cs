@@ -54,7 +54,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     public async Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation)
     {
         var torrent = new AddedTorrent(
-            Metainfo.Parse(spec.Metainfo.ToArray()).Metainfo!, spec.SaveFolder, spec.AdditionId);
+            Metainfo.Parse(spec.ReadMetainfo()).Metainfo!, spec.SaveFolder, spec.AdditionId);
         var fault = faults.Write;
         var failed = fault == WriteFault.None ? null : FindMissingPiece(spec.PiecePriorities, spec.VerifiedPieces);
         var key = await engine.AddAsync(
@@ -141,6 +141,9 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     public Task<IReadOnlyList<IPEndPoint>> DhtLookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation) =>
         engine.DhtLookupAsync(key, wait, cancellation);
+
+    public Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation) =>
+        engine.ExpectPeerAsync(key, peer, cancellation);
 
     public Task PreferUtpAsync(CancellationToken cancellation) => engine.PreferUtpAsync(cancellation);
 

@@ -6,9 +6,11 @@ namespace WeightSwarm.Tests.Torrent.Engine;
 
 public sealed class EngineTorrentTests
 {
-    private readonly EngineTorrent _torrent =
-        new(new NativeTorrent(new LibtorrentSessionHandle(0), tag: 1), "key", pieces: 4,
-            new TorrentSpec { Metainfo = default, SaveFolder = "/unused" });
+    private static readonly TorrentSpec _spec = new() { SaveFolder = "/unused" };
+
+    private readonly EngineTorrent _torrent = new(
+        new NativeTorrent(new LibtorrentSessionHandle(0), tag: 1),
+        new ManagedTorrent(table: null!, _spec, "key", pieces: 4), _spec, TimeProvider.System);
 
     [Fact]
     public void Announce_DuringACheck_IsDeferredUntilItEnds()

@@ -115,8 +115,8 @@ internal sealed partial class DonatedReplicaLoader(
     /// </summary>
     public async Task TryLoadAsync(Hash256 model, ValidatedModelMetadata? content, CancellationToken stopping)
     {
-        content ??= store.Entries.Get(model) is { } entry ? ModelMetadataProvider.Read(store.Content, entry).Content
-            : null;
+        content ??= store.Entries.Get(model) is { } entry
+            ? ModelMetadataProvider.ReadKnown(store.Content, entry).Content : null;
         try
         {
             if (content is not null) await LoadAsync(content, stopping);

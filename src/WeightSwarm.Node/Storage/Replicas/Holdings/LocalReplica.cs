@@ -280,12 +280,8 @@ internal sealed class LocalReplica(
     /// Returns the BitTorrent download priority of each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait
     /// until no slice is awaiting re-verification.
     /// </summary>
-    public byte[] GetPriorities() =>
-    [
-        .. LocalPieceTracker.CreateMask(
-                Entry, Held.Slices.Concat(Fetching.Slices.Where(ShouldRequest)).Concat(Flushing.Slices))
-            .Select(wanted => wanted ? (byte)1 : (byte)0),
-    ];
+    public byte[] GetPriorities() => MapPieces(slice => slices[slice] is SliceState.Held or SliceState.Flushing
+        || slices[slice] == SliceState.Fetching && ShouldRequest(slice) ? (byte)1 : (byte)0);
 
     /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
     public bool[] GetVerifiedPieces() => LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
@@ -294,18 +290,28 @@ internal sealed class LocalReplica(
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
 
     /// <summary>Returns the engine's description of where a torrent of this model is stored.</summary>
-    public TorrentSpec CreateTorrentSpec(ReadOnlyMemory<byte> metainfo) => new()
+    public TorrentSpec CreateTorrentSpec(StoredTorrent torrent) => new()
     {
-        Metainfo = metainfo,
+        Stored = torrent,
         SaveFolder = Folders[0].SaveFolder,
         SlicePieces = Folders[0].Files.SlicePieces,
         Folders = Folders.Length == 1 ? [] : Folders
             .Select(each => new TorrentSaveFolder(each.SaveFolder, each.Files.SlicePieces, !each.IsWritable)).ToArray(),
-        PieceFolders = Folders.Length == 1 ? default : Enumerable.Range(0, Entry.Pieces)
-            .Select(piece => (byte)Folders.IndexOf(GetFolder(Entry.GetSliceIndex(piece)))).ToArray(),
+        PieceFolders = Folders.Length == 1 ? default : MapPieces(slice => (byte)Folders.IndexOf(GetFolder(slice))),
         ReadOnly = !Folders.Any(folder => folder.IsWritable),
         Private = IsPrivate,
     };
+
+    private byte[] MapPieces(Func<int, byte> valueOfSlice)
+    {
+        var values = new byte[Entry.Pieces];
+        for (var slice = 0; slice < Entry.Slices; slice++)
+        {
+            var (first, count) = Entry.GetPieceRange(slice);
+            values.AsSpan(first, count).Fill(valueOfSlice(slice));
+        }
+        return values;
+    }
 
     // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
     private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Repairing.Contains(slice);

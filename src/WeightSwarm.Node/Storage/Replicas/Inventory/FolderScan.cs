@@ -77,7 +77,7 @@ internal sealed class FolderScan
         while (!reading.IsDone && isLoaded())
             if (reading.VerifyNextPiece().Bad is { } bad)
                 // A piece that could not be opened may be intact, so nothing can be concluded about the folder.
-                return bad.Fault is PieceFault.AccessDenied or PieceFault.TooManyOpenFiles
+                return bad.IsInconclusive || bad.Fault == PieceFault.AccessDenied
                     ? throw new IOException(bad.Detail) : false;
         return reading.IsDone;
     }

@@ -28,7 +28,7 @@ internal sealed class AdjacentDamageFinder(Func<IScrubReader> readers, StoredSli
         var model = replica.GetSnapshot(replica.GetFolder(slice));
         var (_, bad) = await Task.Run(new SliceVerifier(model, slice, piece, readers(), startedMs: 0).VerifyNextPiece);
         // A file that cannot be opened for now says nothing about its contents.
-        if (bad is { Fault: not (PieceFault.AccessDenied or PieceFault.TooManyOpenFiles) })
+        if (bad is { IsInconclusive: false, Fault: not PieceFault.AccessDenied })
             holdings.MarkSuspect(replica, slice, bad.Detail);
     }
 }

@@ -87,6 +87,7 @@ internal sealed partial class SliceRepair(
             warnings.SetTooManyOpenFiles(unopened.Detail);
             return true;
         }
+        if (finding.Bad.Any(bad => bad.IsInconclusive)) return true;
         if (!replica.InPlace)
             return await volumes.HasDiskChangedAsync(replica, stopping)
                 || finding.Bad.Any(bad => bad.Fault == PieceFault.AccessDenied)

@@ -93,7 +93,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     private async Task<ValidatedModelMetadata?> FindContentAsync(Hash256 model, CancellationToken cancellation)
     {
         var stored = store.Entries.Get(model);
-        if (stored is not null && ModelMetadataProvider.Read(store.Content, stored).Content is { } content)
+        if (stored is not null && ModelMetadataProvider.ReadKnown(store.Content, stored).Content is { } content)
             return content;
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;

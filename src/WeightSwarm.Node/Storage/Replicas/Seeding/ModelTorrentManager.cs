@@ -2,6 +2,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// </summary>
 internal sealed partial class ModelTorrentManager(
     TorrentEngineHost host, HolderConnector holders, StoredSliceTracker holdings,
-    V1TorrentSeeder v1Torrents,
+    V1TorrentSeeder v1Torrents, NodeStore store,
     ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
     private static readonly TimeSpan _flushTimeout = TimeSpan.FromSeconds(5);
@@ -31,6 +32,11 @@ internal sealed partial class ModelTorrentManager(
     public async Task<bool> AddAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
     {
         replica.Origin?.Dispose();
+        // A new model is loaded at once, which shows that the engine accepts it. After a change, or if files are
+        // missing, the engine checks the folder.
+        var startsIdle = replica.Addition == 0 && !replica.Content.Metainfo.HasHashes
+            && await Task.Run(() => ReplicaTorrents.HasAllFiles(replica), stopping);
+        replica.Content = replica.Content.Detach(store.Content);
         if (replica.Addition == 0)
         {
             var listing = await listings.FindAsync(replica.Entry.ModelId, stopping);
@@ -40,8 +46,9 @@ internal sealed partial class ModelTorrentManager(
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            var spec = replica.CreateTorrentSpec(replica.Content.Metainfo.ToEngineBytes()) with
+            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica.Content.Metainfo)) with
             {
+                StartsIdle = startsIdle,
                 PiecePriorities = replica.GetPriorities(),
                 VerifiedPieces = trustedPieces ?? replica.GetVerifiedPieces(),
                 AdditionId = replica.Addition,

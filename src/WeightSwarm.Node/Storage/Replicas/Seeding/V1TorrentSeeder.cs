@@ -22,8 +22,9 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         replica.V1Held = replica.Held;
         try
         {
-            var spec = replica.CreateTorrentSpec(replica.Content.Metainfo.ToVersion1Bytes()) with
+            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeVersion1(replica.Content.Metainfo)) with
             {
+                StartsIdle = true,
                 PiecePriorities = new byte[replica.Entry.Pieces],
                 VerifiedPieces = replica.GetVerifiedPieces(),
                 ReadOnly = true,

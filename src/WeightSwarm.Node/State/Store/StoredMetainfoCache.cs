@@ -1,0 +1,93 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A stored .torrent cannot be read, which says nothing about the model's own files.</summary>
+internal sealed class PieceHashesUnavailableException(string message, Exception? inner) : IOException(message, inner);
+
+/// <summary>
+/// Keeps the piece hashes of local models on disk: they take 50 MB per terabyte. A model's <see cref="Metainfo"/> has
+/// only its file list, and reads the hashes through this cache when they are needed. Thread-safe.
+/// </summary>
+internal sealed class StoredMetainfoCache(ContentAddressedStore store)
+{
+    private const long MaxCachedBytes = 8 << 20;
+    // Kept whatever their size, so that a few readers of large models do not evict each other on every piece.
+    private const int MinCached = 4;
+
+    // Most recently used first.
+    private readonly List<(Hash256 Hash, Metainfo Metainfo, int Bytes)> _cached = [];
+    // Whether a file has passed or failed full validation. Content never changes, so each is validated once.
+    private readonly ConcurrentDictionary<Hash256, bool> _isValid = [];
+    private readonly ConcurrentDictionary<Hash256, bool> _failed = [];
+    private int _failures;
+
+    /// <summary>The number of times that a .torrent has turned out to be missing or corrupt.</summary>
+    public int Failures => Volatile.Read(ref _failures);
+
+    /// <summary>
+    /// Returns a validated metainfo without its hashes, or unchanged if <paramref name="hash"/>, the SHA-256 of its
+    /// file, is not stored.
+    /// </summary>
+    public Metainfo Detach(Metainfo metainfo, Hash256 hash)
+    {
+        if (!metainfo.HasHashes || store.GetSize(hash) is null) return metainfo;
+        _isValid[hash] = true;
+        return metainfo.WithoutHashes(() => Load(hash));
+    }
+
+    /// <summary>
+    /// Reads a stored .torrent's file list, leaving the slow check of its piece layers until they are first used.
+    /// Returns null if the file is missing or invalid.
+    /// </summary>
+    public Metainfo? ReadDetached(Hash256 hash) => !_isValid.GetValueOrDefault(hash, true) ? null
+        : store.Use(hash, bytes => Metainfo.ParseTrusted(bytes).Metainfo?.WithoutHashes(() => Load(hash)));
+
+    /// <summary>Returns and forgets the files that could not be loaded. Their models cannot be served.</summary>
+    public List<Hash256> TakeFailed() => _failed.IsEmpty ? [] : [.. _failed.Keys.Where(h => _failed.TryRemove(h, out _))];
+
+    /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or invalid.</exception>
+    private Metainfo Load(Hash256 hash)
+    {
+        if (Find(hash) is { } cached) return cached;
+        var read = store.Read(hash);
+        if (read.Bytes is not { } bytes)
+            throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
+        var parsed = _isValid.GetValueOrDefault(hash) ? Metainfo.ParseTrusted(bytes) : Metainfo.Parse(bytes);
+        _isValid[hash] = parsed.Metainfo is not null;
+        var metainfo = parsed.Metainfo ?? throw Fail(hash, parsed.Reason, error: null);
+        lock (_cached)
+        {
+            _cached.RemoveAll(each => each.Hash == hash);
+            _cached.Insert(0, (hash, metainfo, bytes.Length));
+            while (_cached.Count > MinCached && _cached.Sum(each => (long)each.Bytes) > MaxCachedBytes)
+                _cached.RemoveAt(_cached.Count - 1);
+        }
+        return metainfo;
+    }
+
+    private Metainfo? Find(Hash256 hash)
+    {
+        lock (_cached)
+        {
+            for (var index = 0; index < _cached.Count; index++)
+            {
+                var found = _cached[index];
+                if (found.Hash != hash) continue;
+                _cached.RemoveAt(index);
+                _cached.Insert(0, found);
+                return found.Metainfo;
+            }
+            return null;
+        }
+    }
+
+    private PieceHashesUnavailableException Fail(Hash256 hash, string reason, Exception? error)
+    {
+        if ((error is null || !DiskErrorClassifier.IsOutOfDescriptors(error)) && _failed.TryAdd(hash, true))
+            Interlocked.Increment(ref _failures);
+        return new PieceHashesUnavailableException($"the stored .torrent {hash} cannot be used: {reason}", error);
+    }
+}

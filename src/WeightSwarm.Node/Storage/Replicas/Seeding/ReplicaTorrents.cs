@@ -1,0 +1,56 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Seeding;
+
+/// <summary>Describes a model's torrents to the engine without reading its piece hashes.</summary>
+internal static class ReplicaTorrents
+{
+    public static StoredTorrent DescribeHybrid(Metainfo metainfo) => Describe(
+        metainfo, metainfo.InfoHashV2.ToString(), ToHex(metainfo.InfoHashV1), () => metainfo.ToEngineBytes());
+
+    public static StoredTorrent DescribeVersion1(Metainfo metainfo)
+    {
+        var key = ToHex(metainfo.GetVersion1InfoHash());
+        return Describe(metainfo, key, key, () => metainfo.ToVersion1Bytes());
+    }
+
+    /// <summary>
+    /// Whether the empty files exist, and every file with held or trashed slices is long enough for them. Reads only
+    /// file sizes.
+    /// </summary>
+    public static bool HasAllFiles(LocalReplica replica)
+    {
+        try
+        {
+            return replica.Folders.All(folder => folder.Files.All.All(file =>
+                GetNeededBytes(replica, folder, file) is not { } needed
+                || FileChangeStamp.Read(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
+                    is { Kind: FileKind.File } found && found.Bytes >= needed));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns the length that a file must have in a folder; null if it need not exist there.</summary>
+    private static long? GetNeededBytes(LocalReplica replica, ReplicaFolder folder, ModelDiskFile file)
+    {
+        if (file.Pieces == 0) return 0;
+        var entry = replica.Entry;
+        var first = entry.GetSliceIndex(file.FirstPiece);
+        for (var slice = entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1); slice >= first; slice--)
+            if (replica[slice] is SliceState.Held or SliceState.Trash && replica.GetFolder(slice) == folder)
+                return Math.Min(file.Bytes, ((slice + 1L) * entry.PiecesPerSlice - file.FirstPiece) * entry.PieceLength);
+        return null;
+    }
+
+    private static StoredTorrent Describe(Metainfo metainfo, string key, string infoHashV1, Func<byte[]> read) =>
+        new(key, infoHashV1, metainfo.PieceLength, metainfo.Files.Select(file => file.Pieces).ToArray(), read);
+
+    private static string ToHex(ImmutableArray<byte> hash) => Convert.ToHexStringLower(hash.AsSpan());
+}

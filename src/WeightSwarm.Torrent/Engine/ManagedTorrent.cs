@@ -1,0 +1,350 @@
+using System.Net;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// A torrent as callers see it. One with a <see cref="StoredTorrent"/> moves between loaded (in libtorrent), unloading
+/// and idle; the others are always loaded. What callers set is kept here and applied on each load, so that no call has
+/// to wait for an unload, which may hang on a disk. Thread-safe.
+/// </summary>
+internal sealed class ManagedTorrent
+{
+    private const byte NormalPriority = 4;
+
+    // The network thread must not wait long, because the holder of the lock may be waiting for that thread.
+    private static readonly TimeSpan _networkThreadWait = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly TorrentTable _table;
+    private readonly TorrentSpec _spec;
+    private readonly PieceRuns _folders;
+    private readonly List<string> _webSeeds = [];
+    private readonly List<IPEndPoint> _pendingPeers = [];
+    private PieceRuns _priorities;
+    // The verified pieces while the torrent is not loaded.
+    private PieceRuns _have;
+    private volatile EngineTorrent? _loaded;
+    private EngineTorrent? _unloading;
+    private Task _unloaded = Task.CompletedTask;
+    private NativeTorrent? _placeholder;
+    private (long Downloaded, long Uploaded) _earlier;
+    private int _flushes;
+    private bool _isStarted, _isRemoved;
+
+    public ManagedTorrent(TorrentTable table, TorrentSpec spec, string key, int pieces)
+    {
+        (_table, Key, Pieces) = (table, key, pieces);
+        _spec = spec with
+        {
+            Metainfo = default,
+            PiecePriorities = default,
+            PieceFolders = default,
+            VerifiedPieces = [],
+        };
+        _folders = PieceRuns.Encode(spec.PieceFolders.Span);
+        _priorities = PieceRuns.Encode(spec.PiecePriorities.IsEmpty
+            ? Enumerable.Repeat(NormalPriority, pieces).ToArray() : spec.PiecePriorities.Span);
+        _have = PieceRuns.Encode(spec.VerifiedPieces as bool[] ?? [.. spec.VerifiedPieces]);
+        Bytes = Stored is null ? 0 : TorrentMemoryEstimate.ForTorrent(Stored, pieces);
+    }
+
+    public string Key { get; }
+    public int Pieces { get; }
+    public StoredTorrent? Stored => _spec.Stored;
+    public bool IsPrivate => _spec.Private;
+
+    /// <summary>The estimated memory while loaded; 0 for a torrent that cannot be unloaded.</summary>
+    public long Bytes { get; }
+
+    /// <summary>The torrent in libtorrent; null while it is unloading or idle.</summary>
+    public EngineTorrent? Loaded => _loaded;
+
+    /// <summary>Whether any piece is wanted and missing.</summary>
+    public bool IsFetching
+    {
+        get
+        {
+            lock (_lock) return IsFetchingIn(0, Pieces);
+        }
+    }
+
+    /// <summary>Loads a new torrent with a check of its files, or leaves it idle if the caller allows that.</summary>
+    /// <returns>Whether it was loaded.</returns>
+    /// <exception cref="TorrentEngineException">The .torrent is unreadable or libtorrent rejects it.</exception>
+    public bool Start(TorrentSpec spec)
+    {
+        lock (_lock)
+        {
+            _isStarted = true;
+            if (spec is { Stored: not null, StartsIdle: true, VerifiedPieces.Count: > 0 } && !IsFetchingIn(0, Pieces))
+                return false;
+            try
+            {
+                Load(spec.ReadMetainfo(), checksFiles: true, requester: null);
+                return true;
+            }
+            catch (IOException error)
+            {
+                throw new TorrentEngineException($"Cannot read torrent {Key}: {error.Message}", error);
+            }
+        }
+    }
+
+    /// <summary>Loads an idle torrent. Returns whether it is loaded afterwards.</summary>
+    public bool TryLoad(IPAddress? requester = null)
+    {
+        lock (_lock) return EnsureLoaded(requester) is not null;
+    }
+
+    /// <summary>Loads an idle torrent that has something to serve. For libtorrent's network thread.</summary>
+    public void LoadForHandshake(IPAddress requester)
+    {
+        if (!_lock.TryEnter(_networkThreadWait)) return;
+        try
+        {
+            if (_have.CountSet() > 0) EnsureLoaded(requester);
+        }
+        finally
+        {
+            _lock.Exit();
+        }
+    }
+
+    /// <summary>Starts unloading, unless the torrent is in use. <paramref name="reloads"/> loads it again.</summary>
+    public bool TryUnload(TorrentStatus status, bool reloads)
+    {
+        lock (_lock)
+        {
+            if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
+                || torrent.TryFreeze() is not { } have) return false;
+            (_have, _loaded, _unloading) = (have, null, torrent);
+            _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
+            return true;
+        }
+    }
+
+    /// <summary>Removes the torrent for good. The task completes when its files are closed.</summary>
+    public Task RemoveAsync()
+    {
+        lock (_lock)
+        {
+            _isRemoved = true;
+            RemovePlaceholder();
+            var torrent = _loaded ?? _unloading;
+            _loaded = null;
+            return torrent?.RemoveAsync() ?? Task.CompletedTask;
+        }
+    }
+
+    public void SetPriorities(ReadOnlySpan<byte> priorities)
+    {
+        lock (_lock)
+        {
+            _priorities = PieceRuns.Encode(priorities);
+            if (_loaded is { } torrent)
+            {
+                torrent.Native.SetPriorities(priorities);
+                torrent.Usage.OnPrioritiesChanged(IsFetchingIn);
+            }
+            else if (IsFetchingIn(0, Pieces) && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
+        }
+    }
+
+    public byte[] GetPriorities() => Use(torrent => torrent.Native.GetPriorities(Pieces), () => _priorities.ToBytes());
+
+    public void SetDeadline(int piece, int milliseconds)
+    {
+        lock (_lock) EnsureLoaded(requester: null)?.Native.SetDeadline(piece, milliseconds);
+    }
+
+    /// <summary>Dials a peer. If the torrent is not loaded, does so once it has been loaded again.</summary>
+    public void Connect(IPEndPoint peer)
+    {
+        lock (_lock)
+        {
+            _loaded?.Usage.Touch();
+            if (_loaded is { } torrent) torrent.Native.Connect(peer);
+            else if (_unloading is not null && !_pendingPeers.Contains(peer)) _pendingPeers.Add(peer);
+        }
+    }
+
+    public void AddWebSeed(string url)
+    {
+        lock (_lock)
+        {
+            if (!_webSeeds.Contains(url)) _webSeeds.Add(url);
+            _loaded?.Native.AddWebSeed(url);
+        }
+    }
+
+    public void RemoveWebSeed(string url)
+    {
+        lock (_lock)
+        {
+            _webSeeds.Remove(url);
+            _loaded?.Native.RemoveWebSeed(url);
+        }
+    }
+
+    public TorrentStatus GetStatus()
+    {
+        var status = Use(torrent => torrent.GetStatus(), GetIdleStatus);
+        lock (_lock)
+            return status with
+            {
+                TotalDownloadedBytes = status.TotalDownloadedBytes + _earlier.Downloaded,
+                TotalUploadedBytes = status.TotalUploadedBytes + _earlier.Uploaded,
+            };
+    }
+
+    public bool[] GetPieces() => Use(torrent => torrent.Native.GetHave(Pieces), () => _have.ToFlags());
+
+    public NativePeer[] GetPeers() => Use(torrent => torrent.Native.GetPeers(), () => []);
+
+    /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
+    public async Task FlushAsync(CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _flushes);
+        try
+        {
+            // An unload flushes, or puts the torrent back if that fails.
+            Task unloaded;
+            lock (_lock) unloaded = _unloaded;
+            await unloaded.WaitAsync(cancellation).ConfigureAwait(false);
+            EngineTorrent? torrent;
+            lock (_lock)
+                torrent = _isRemoved ? throw new TorrentEngineException($"Torrent {Key} was removed.") : _loaded;
+            if (torrent is not null) await torrent.FlushAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _flushes);
+        }
+    }
+
+    /// <exception cref="TorrentEngineException">The torrent cannot be loaded.</exception>
+    public async Task RecheckAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Task unloaded;
+            lock (_lock)
+            {
+                if (_unloading is null)
+                {
+                    (EnsureLoaded(requester: null) ?? throw new TorrentEngineException($"Cannot load torrent {Key}."))
+                        .Recheck();
+                    return;
+                }
+                unloaded = _unloaded;
+            }
+            await unloaded.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Announces the torrent in the DHT if it is loaded, and returns whether it is.</summary>
+    public bool TryAnnounce(int externalPort)
+    {
+        lock (_lock)
+        {
+            _loaded?.Native.Announce(externalPort);
+            return _loaded is not null || Stored is null || _isRemoved;
+        }
+    }
+
+    /// <summary>Adds or removes the placeholder that stands in for the torrent while it is idle.</summary>
+    public void SetPlaceholder(bool isWanted)
+    {
+        lock (_lock)
+        {
+            if (!isWanted) RemovePlaceholder();
+            else if (_placeholder is null && _loaded is null && _unloading is null && _isStarted && !_isRemoved)
+                _placeholder = _table.AddPlaceholder(this);
+        }
+    }
+
+    /// <summary>Returns the size of the Merkle trees in memory, and of those that no wanted piece needs.</summary>
+    public (long All, long Stale) MeasureTrees()
+    {
+        lock (_lock) return _loaded?.Usage.MeasureTrees(IsFetchingIn) ?? default;
+    }
+
+    private bool IsFetchingIn(int start, int end) => !_spec.ReadOnly && (_loaded is { } torrent
+        ? torrent.Lacks(_priorities, start, end) : _priorities.HasSetPieceMissingFrom(_have, start, end));
+
+    // The lock is held, so that an unload cannot remove the torrent from libtorrent during the call.
+    private T Use<T>(Func<EngineTorrent, T> loaded, Func<T> idle)
+    {
+        lock (_lock) return _loaded is { } torrent ? loaded(torrent) : idle();
+    }
+
+    private TorrentStatus GetIdleStatus()
+    {
+        var wanted = _priorities.CountSet() * (Stored?.PieceLength ?? 0);
+        var state = _have.CountSet() == Pieces ? TorrentState.Seeding
+            : IsFetchingIn(0, Pieces) ? TorrentState.Checking : TorrentState.Finished;
+        return new TorrentStatus(Key, state, "", 0, 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
+    }
+
+    private EngineTorrent? EnsureLoaded(IPAddress? requester)
+    {
+        if (_loaded is not null || _unloading is not null || _isRemoved || !_isStarted || Stored is null)
+            return _loaded;
+        try
+        {
+            Load(Stored!.Read(), checksFiles: false, requester);
+        }
+        catch (Exception error) when (error is IOException or TorrentEngineException or ObjectDisposedException)
+        {
+            // The caller learns of an unreadable .torrent through its own Read function.
+        }
+        return _loaded;
+    }
+
+    private void Load(ReadOnlyMemory<byte> metainfo, bool checksFiles, IPAddress? requester)
+    {
+        RemovePlaceholder();
+        var spec = _spec with
+        {
+            Metainfo = metainfo,
+            PiecePriorities = _priorities.ToBytes(),
+            PieceFolders = _folders.ToBytes(),
+        };
+        var torrent = _loaded = _table.Load(this, spec, _have, checksFiles);
+        torrent.Usage.Requester = requester;
+        torrent.Usage.OnPrioritiesChanged(IsFetchingIn);
+        foreach (var url in _webSeeds) torrent.Native.AddWebSeed(url);
+        foreach (var peer in _pendingPeers) torrent.Native.Connect(peer);
+        _pendingPeers.Clear();
+    }
+
+    private async Task UnloadAsync(EngineTorrent torrent, TorrentStatus status, bool reloads)
+    {
+        try
+        {
+            // Otherwise a write could fail unnoticed, and its piece would count as present.
+            if (torrent.Usage.HasFetched) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            await torrent.RemoveAsync().ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)
+        {
+            // The caller has been told of the file error, and must find the torrent stopped.
+            lock (_lock) (_loaded, _unloading) = (_isRemoved ? null : torrent, null);
+            return;
+        }
+        lock (_lock)
+        {
+            _unloading = null;
+            _earlier = (status.TotalDownloadedBytes, status.TotalUploadedBytes);
+            var isNeeded = reloads || _pendingPeers.Count > 0 || IsFetchingIn(0, Pieces);
+            if (isNeeded && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
+        }
+    }
+
+    private void RemovePlaceholder()
+    {
+        if (_placeholder is { } placeholder) _table.RemovePlaceholder(placeholder);
+        _placeholder = null;
+    }
+}

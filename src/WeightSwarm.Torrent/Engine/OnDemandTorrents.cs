@@ -1,0 +1,89 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>Connects the parts that load and unload stored torrents to libtorrent's alerts and to a timer.</summary>
+internal sealed class OnDemandTorrents : IDisposable
+{
+    private const int InfoHashBytes = 20;
+
+    private readonly Lock _updating = new();
+    private readonly TorrentTable _torrents;
+    private readonly EncryptedPeerFinder _encrypted;
+    private readonly ITimer _timer;
+    private bool _isDisposed;
+
+    public OnDemandTorrents(NativeTorrentSession session, TorrentTable torrents, TorrentMemoryLimits limits)
+    {
+        _torrents = torrents;
+        Loader = new TorrentLoader(torrents, limits);
+        Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
+        _encrypted = new EncryptedPeerFinder(torrents, Loader, limits);
+        session.HandleUnknownTorrents(OnUnknownTorrent);
+        var interval = limits.IdleTimeout / 30;
+        _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
+    }
+
+    public TorrentLoader Loader { get; }
+
+    public IdleTorrentAnnouncer Announcer { get; }
+
+    /// <summary>Takes note of an alert about peers, and ignores any other.</summary>
+    public void Observe(in NativeAlert alert)
+    {
+        switch (alert.Type)
+        {
+            case NativeAlertType.PeerAccepted:
+                _encrypted.OnAccepted(ReadAddress(in alert));
+                break;
+            case NativeAlertType.PeerAttached when _torrents.FindByPlaceholder(alert.Tag) is { } torrent:
+                _encrypted.OnPlaceholderReached(torrent, ReadAddress(in alert));
+                break;
+            case NativeAlertType.PeerAttached:
+                _encrypted.OnNamed(ReadAddress(in alert));
+                break;
+            case NativeAlertType.DhtPeers:
+                var peers = MemoryMarshal.Cast<byte, NativeEndpoint>(alert.Data.Bytes[InfoHashBytes..]).ToArray();
+                Announcer.OnPeersFound(
+                    Convert.ToHexStringLower(alert.Data.Bytes[..InfoHashBytes]), peers.Select(peer => peer.ToEndPoint()));
+                break;
+        }
+    }
+
+    public void Dispose()
+    {
+        Volatile.Write(ref _isDisposed, true);
+        _timer.Dispose();
+    }
+
+    private static IPAddress ReadAddress(in NativeAlert alert) =>
+        MemoryMarshal.Read<NativeEndpoint>(alert.Data.Bytes).ToEndPoint().Address;
+
+    private void OnUnknownTorrent(string infoHash, IPEndPoint peer)
+    {
+        if (Volatile.Read(ref _isDisposed)) return;
+        _encrypted.OnNamed(peer.Address);
+        Loader.OnHandshake(infoHash, peer.Address);
+    }
+
+    private void Update()
+    {
+        if (!_updating.TryEnter()) return;
+        try
+        {
+            _encrypted.Update();
+            Announcer.Update();
+            Loader.Update();
+        }
+        catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)
+        {
+            // A torrent or the engine was closed during the pass. The next pass starts from the current state.
+        }
+        finally
+        {
+            _updating.Exit();
+        }
+    }
+}
