@@ -47,6 +47,7 @@ internal static class DaemonServices
         .AddSingleton(TimeProvider.System)
         .AddSingleton<Clock>()
         .AddSingleton<BackgroundFailureHandler>()
+        .AddSingleton<StartupProgress>()
         .AddSingleton<LocalHttpPort>();
 
     public static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services

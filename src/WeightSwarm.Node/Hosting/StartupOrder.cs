@@ -55,6 +55,7 @@ internal static class StartupOrder
             .AddHosted<PortMapper>()
             .AddHosted<RelayLoop>()
             .AddHosted<LocalAddressMonitor>()
+            .AddHosted<ControlServer>()
             .AddHosted<ReplicaLoop>()
             .AddHosted<StartupReplicaLoader>()
             .AddHosted<DhtAnnounceLoop>()
@@ -78,7 +79,7 @@ internal static class StartupOrder
         return services
             .AddHosted<CatalogueSubmissionQueue>()
             .AddHosted<DownloadJobManager>()
-            .AddHosted<ControlServer>()
+            .AddHosted<ControlGate>()
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonatedFolderConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()

@@ -80,6 +80,13 @@ internal static class DoctorCommand
                 folder is null
                     ? [$"{session.DaemonFolder} (permission denied: use sudo)", NetworkUnchecked] : [NetworkUnchecked]);
         }
+        catch (RpcException e) when (e.Trailers.GetValue(ControlChannel.StartingTrailer) is { } progress)
+        {
+            var starting = new Diagnostic(
+                DiagnosticKinds.DaemonStarting, session.DaemonFolder, $"The daemon is starting: {progress}",
+                "Wait, then run `weightswarm doctor` again");
+            return new Findings([DiagnosticMapper.Map(starting), .. warnings], [NetworkUnchecked]);
+        }
         catch (RpcException e) when (e.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable)
         {
             var silent = new Diagnostic(

@@ -6,6 +6,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Connects to a daemon's control socket.</summary>
 public static class ControlChannel
 {
+    /// <summary>The trailer with the progress of a daemon that rejects a command because it is starting.</summary>
+    public const string StartingTrailer = "weightswarm-starting";
+
     // Large enough for the .torrent of a multi-terabyte model. The daemon is trusted, so a generous limit is safe.
     private const int MaxReplyBytes = 256 * 1024 * 1024;
 

@@ -8,10 +8,13 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
 /// Converts expected command failures to gRPC statuses that carry the CLI's exit code. Bugs remain exceptions, of which
-/// the client gets no details.
+/// the client gets no details. While the daemon is starting, commands fail with its progress.
 /// </summary>
-internal sealed class ControlErrorInterceptor : Interceptor
+internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interceptor
 {
+    // Most starts are over by then.
+    private static readonly TimeSpan _startupWait = TimeSpan.FromSeconds(1);
+
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         InvokeAsync(() => continuation(request, context));
@@ -25,8 +28,14 @@ internal sealed class ControlErrorInterceptor : Interceptor
             return true;
         });
 
-    private static async Task<T> InvokeAsync<T>(Func<Task<T>> handler)
+    private async Task<T> InvokeAsync<T>(Func<Task<T>> handler)
     {
+        await startup.Ready.WaitAsync(_startupWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Scripts wait for a daemon by retrying until a command succeeds, so this must fail as it does without one.
+        if (!startup.Ready.IsCompleted)
+            throw new RpcException(
+                new Status(StatusCode.Unavailable, $"the daemon is starting ({startup.Describe()}); try again shortly"),
+                new Metadata { { ControlChannel.StartingTrailer, startup.Describe() } });
         try
         {
             return await handler();

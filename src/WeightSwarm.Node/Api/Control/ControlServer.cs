@@ -8,7 +8,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
-internal sealed class ControlServer(StateFolder state, ControlService service) : IsolatedWebServer("control")
+internal sealed class ControlServer(StateFolder state, ControlService service, StartupProgress startup)
+    : IsolatedWebServer("control")
 {
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
@@ -24,6 +25,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
 
     protected override void AddServices(IServiceCollection services)
     {
+        services.AddSingleton(startup);
         services.AddPlainGrpc(MaxRequestBytes);
         services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
     }

@@ -57,6 +57,11 @@ internal sealed class DownloadOriginTracker : IDisposable
             .OrderBy(warning => warning.Text, StringComparer.Ordinal),
     ];
 
+    /// <summary>Whether a server or model is in a backoff, so that <see cref="IsUsable"/> depends on time.</summary>
+    public bool HasBackoff => _servers.Select(server => server.Value.Health)
+        .Concat(_models.Select(model => model.Value.Health))
+        .Any(health => health.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
+
     /// <summary>
     /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
     /// phrase to print after the URL; null if the origin is acceptable.

@@ -12,6 +12,9 @@ internal sealed class DownloadOriginWebSeed(
 {
     private string? _token;
 
+    /// <summary>Whether the origin is a web seed of the torrent now.</summary>
+    public bool IsAttached => _token is not null;
+
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
     public async Task UpdateAsync(
         string key, ValidatedModelMetadata content, bool wanted, CancellationToken cancellation)

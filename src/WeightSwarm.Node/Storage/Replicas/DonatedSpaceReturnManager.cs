@@ -94,6 +94,7 @@ internal sealed partial class DonatedSpaceReturnManager(
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
         var marks = store.Models.Marks;
         var marked = marks.List(ModelFolderFlag.Handover).ToHashSet();
+        if (returning.Count == 0 && marked.Count == 0) return;
         foreach (var (replica, folder) in table.ListFolders())
         {
             var (key, isReturning) = (folder.Key, returning.Contains(folder.Donation));

@@ -35,7 +35,7 @@ internal sealed class ReplicaStatePoller(
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        await ReconcileAsync(stopping);
+        await ReconcileAsync(reconciler.PollAsync, stopping);
         await deletion.UpdateAsync(stopping);
         await unsharing.UpdateAsync(stopping);
         await holdings.SettleReservationsAsync(stopping);
@@ -43,7 +43,7 @@ internal sealed class ReplicaStatePoller(
         foreach (var replica in table.Models.Values)
         {
             if (clock.Now.MonotonicMs >= replica.RestartAtMs) await torrents.RestartAsync(replica, stopping);
-            if (!table.IsCurrent(replica) || !replica.IsShared) continue;
+            if (replica.IsSettled || !table.IsCurrent(replica) || !replica.IsShared) continue;
             await v1Torrents.UpdateAsync(replica, stopping);
             holdings.PublishProgress(replica);
             // A repair may be waiting for a suspect slice that is cleared without a fetch.
@@ -60,13 +60,7 @@ internal sealed class ReplicaStatePoller(
     }
 
     /// <summary>Updates the local replicas after a disk, the catalogue or a stored catalogue entry changes.</summary>
-    public async Task ReconcileAsync(CancellationToken stopping)
-    {
-        await volumes.UpdateAsync(stopping);
-        returns.MarkHandovers();
-        await reconciler.RunAsync(stopping);
-        foreach (var replica in table.Models.Values) Scan(replica, stopping);
-    }
+    public Task ReconcileAsync(CancellationToken stopping) => ReconcileAsync(reconciler.RunAsync, stopping);
 
     /// <summary>Starts the scans of a model's folders that are due.</summary>
     public void Scan(LocalReplica replica, CancellationToken stopping) =>
@@ -80,6 +74,14 @@ internal sealed class ReplicaStatePoller(
     {
         if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
         return trash.RestoreDrained();
+    }
+
+    private async Task ReconcileAsync(Func<CancellationToken, Task> reconcileModels, CancellationToken stopping)
+    {
+        await volumes.UpdateAsync(stopping);
+        returns.MarkHandovers();
+        await reconcileModels(stopping);
+        foreach (var replica in table.Models.Values) Scan(replica, stopping);
     }
 
     /// <summary>Requests free space, empties the trash, then removes folders that the owner took back.</summary>

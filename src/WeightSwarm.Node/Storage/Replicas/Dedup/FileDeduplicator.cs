@@ -16,9 +16,10 @@ internal sealed partial class FileDeduplicator(
     ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,
     ReplicaWorkQueue queue, WorkPauseGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
 {
-    private const int MaxModelsPerUpdate = 16;
-
+    private readonly Queue<IGrouping<LocalReplica, Candidate>> _candidates = [];
     private bool _isComparing;
+
+    private sealed record Candidate(DeduplicationCandidateFile File, IReadOnlyList<DeduplicationCandidateFile> Alike);
 
     /// <summary>
     /// Starts comparing the files of one model that has gained slices since its last check. The duplicates are queued
@@ -27,19 +28,32 @@ internal sealed partial class FileDeduplicator(
     public void Update(CancellationToken stopping)
     {
         if (_isComparing || gate.IsPaused) return;
-        // Models without duplicates are passed over at once, so that thousands do not take a second each.
-        foreach (var replica in table.Models.Values.Where(c => !c.InPlace && !c.IsBusy && !c.IsDeduplicated)
-            .Take(MaxModelsPerUpdate))
-            if (TryStart(replica, stopping))
-                return;
+        if (_candidates.Count == 0) FindCandidates();
+        while (_candidates.TryDequeue(out var files))
+        {
+            if (files.Key.IsBusy) files.Key.IsDeduplicated = false;
+            if (files.Key.IsBusy || !table.IsCurrent(files.Key)) continue;
+            Start(files, stopping);
+            return;
+        }
     }
 
-    private bool TryStart(LocalReplica replica, CancellationToken stopping)
+    // One search serves all models, so that they do not each cost a pass over every file.
+    private void FindCandidates()
     {
-        replica.IsDeduplicated = true;
-        var own = DeduplicationCandidateFile.ListAll(replica).Where(file => file.Folder.IsWritable && file.IsHeld);
-        var files = identical.FindIdentical(own).Where(file => file.Alike.Count > 1).ToList();
-        if (files.Count == 0) return false;
+        var replicas = table.FindFolders((replica, _) => !replica.IsDeduplicated && !replica.InPlace && !replica.IsBusy)
+            .Select(each => each.Replica).Distinct().ToList();
+        foreach (var replica in replicas) replica.IsDeduplicated = true;
+        var own = replicas.SelectMany(DeduplicationCandidateFile.ListAll)
+            .Where(file => file.Folder.IsWritable && file.IsHeld);
+        foreach (var files in identical.FindIdentical(own).Where(file => file.Alike.Count > 1)
+            .GroupBy(file => file.File.Replica, file => new Candidate(file.File, file.Alike)))
+            _candidates.Enqueue(files);
+    }
+
+    private void Start(IGrouping<LocalReplica, Candidate> files, CancellationToken stopping)
+    {
+        var replica = files.Key;
         _isComparing = true;
         queue.RunInBackground(async () =>
         {
@@ -52,12 +66,11 @@ internal sealed partial class FileDeduplicator(
             return new ReplicaWorkQueue.FilesCompared(
                 replica, found, IsComplete: !cancellation.IsCancellationRequested);
         });
-        return true;
     }
 
     /// <summary>Whether a donation may still have identical files that are about to be merged.</summary>
     public bool IsPending(Guid donation) => !gate.IsPaused && table.ListFolders(donation).Exists(
-        each => _isComparing || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
+        each => _isComparing || _candidates.Count > 0 || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
 
     /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
     public async Task OnComparedAsync(ReplicaWorkQueue.FilesCompared compared, CancellationToken stopping)
@@ -79,7 +92,7 @@ internal sealed partial class FileDeduplicator(
         CancellationToken cancellation)
     {
         // Keep the file with the most links, which would not be freed anyway.
-        var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld)
+        var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld && table.IsCurrent(other.Replica))
             .Select(other => (File: other, Facts: other.Stat()))
             .OrderByDescending(other => other.Facts?.Links).ThenBy(other => other.File.Replica == file.Replica)
             .FirstOrDefault();

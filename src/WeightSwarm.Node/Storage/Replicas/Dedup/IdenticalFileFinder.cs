@@ -44,13 +44,9 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         if (own.Count == 0) return [];
         var keys = own.Select(GetKey).ToHashSet();
         var identical = own.Select(file => file.Folder.Donation!.Value).Distinct().SelectMany(ListFiles)
-            .Where(file => keys.Contains(GetKey(file))).ToLookup(file => (file.Folder.Donation, GetKey(file)));
-        return
-        [
-            .. own.Select(file =>
-                (file, (IReadOnlyList<DeduplicationCandidateFile>)[.. identical[(file.Folder.Donation,
-                    GetKey(file))]])),
-        ];
+            .Where(file => keys.Contains(GetKey(file))).GroupBy(file => (file.Folder.Donation, GetKey(file)))
+            .ToDictionary(files => files.Key, IReadOnlyList<DeduplicationCandidateFile> (files) => [.. files]);
+        return [.. own.Select(file => (file, identical.GetValueOrDefault((file.Folder.Donation, GetKey(file)), [])))];
     }
 
     /// <summary>Returns a file's other hard links among the models in its donated folder.</summary>

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
@@ -17,9 +18,11 @@ internal sealed class OriginFallbackManager(
     SliceFetcher fetcher)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
+    // The catalogue that _usable was derived from; default if it must be derived again.
+    private ImmutableArray<ModelReplicationSnapshot> _models;
 
     /// <summary>Forgets which download origins were reported to the core, once it is replaced.</summary>
-    public void Reset() => _usable = [];
+    public void Reset() => (_usable, _models) = ([], default);
 
     /// <summary>
     /// Tells the planner which models can be fetched from their download origin, so that it does not wait for a peer
@@ -27,11 +30,16 @@ internal sealed class OriginFallbackManager(
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
-        var (entries, timings) = await inbox.QueryAsync(core => (
-            core?.View?.Models.Select(m => m.Entry).Where(e => e.Active && e.Origin.Length > 0).ToList() ?? [],
-            core?.Charter?.Policy.Timings ?? Timings.Real), stopping);
+        var (models, timings) = await inbox.QueryAsync(
+            core => (core?.View?.Models ?? [], core?.Charter?.Policy.Timings ?? Timings.Real), stopping);
         origins.Timings = timings;
-        var usable = entries.Where(origins.IsUsable).Select(e => e.ModelId).ToImmutableSortedSet();
+        // Without a backoff, only a change in the catalogue can change the result.
+        var hasBackoff = origins.HasBackoff;
+        var isSame = !hasBackoff && HaveSameEntries(models, _models);
+        _models = hasBackoff ? default : models;
+        if (isSame) return;
+        var usable = models.Select(model => model.Entry).Where(entry => entry.Active && origins.IsUsable(entry))
+            .Select(entry => entry.ModelId).ToImmutableSortedSet();
         if (usable.SetEquals(_usable)) return;
         _usable = usable;
         inbox.Post(new CoreInput.OriginsUsable(usable));
@@ -52,4 +60,8 @@ internal sealed class OriginFallbackManager(
         foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Repairing.Contains(s)))
             await fetcher.CancelFetchAsync(replica, slice, stopping);
     }
+
+    private static bool HaveSameEntries(ImmutableArray<ModelReplicationSnapshot> now, ImmutableArray<ModelReplicationSnapshot> before) =>
+        now == before || !before.IsDefault && now.Length == before.Length
+        && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry));
 }

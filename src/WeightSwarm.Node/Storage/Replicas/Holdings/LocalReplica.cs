@@ -142,6 +142,9 @@ internal sealed class LocalReplica(
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
 
+    /// <summary>Whether the model has no fetch to drive, and its v1 torrent and web seed are up to date.</summary>
+    public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
+
     /// <summary>
     /// Formerly held slices whose corrupt pieces are being fetched or flushed. Repairs continue regardless of the plan,
     /// because most of the data is already present.

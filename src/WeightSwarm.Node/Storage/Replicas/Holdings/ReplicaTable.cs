@@ -35,12 +35,19 @@ internal sealed class ReplicaTable
 
     /// <summary>Lists the loaded folders in one donation or, by default, all loaded folders.</summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> ListFolders(Guid? donation = null) =>
-    [
-        .. from replica in Models.Values
-           from folder in replica.Folders
-           where donation is null || folder.Donation == donation
-           select (replica, folder),
-    ];
+        FindFolders((_, folder) => donation is null || folder.Donation == donation);
+
+    /// <summary>Lists the loaded folders that match a condition. Allocates nothing for the others.</summary>
+    internal List<(LocalReplica Replica, ReplicaFolder Folder)> FindFolders(
+        Func<LocalReplica, ReplicaFolder, bool> match)
+    {
+        List<(LocalReplica, ReplicaFolder)> found = [];
+        foreach (var (_, replica) in Models)
+            foreach (var folder in replica.Folders)
+                if (match(replica, folder))
+                    found.Add((replica, folder));
+        return found;
+    }
 
     /// <summary>Lists the donations in which a model has a folder that could not be loaded.</summary>
     internal List<Guid> ListUnavailableDonations(Hash256 model) =>
@@ -96,7 +103,11 @@ internal sealed class ReplicaTable
 
     /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
-        CountSlices(donation).TrashBytes + ListFolders(donation).Sum(c => c.Replica.GetDroppedBytes(c.Folder));
+        FindFolders((replica, folder) =>
+                (!replica.Trash.IsEmpty || replica.Dropped.Count > 0) && folder.Donation == donation)
+            .Sum(each => each.Replica.GetDroppedBytes(each.Folder)
+                + each.Replica.GetSlicesIn(each.Folder, each.Replica.Trash).Slices
+                    .Sum(each.Replica.Entry.GetSliceBytes));
 
     /// <summary>
     /// Returns the held slices in a donation and, optionally, its duplicates of slices held elsewhere.

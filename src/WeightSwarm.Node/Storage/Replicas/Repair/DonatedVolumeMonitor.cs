@@ -29,8 +29,8 @@ internal sealed partial class DonatedVolumeMonitor(
             if (status.State != DonatedFolderState.Away && generations.Compare(status) is var age
                 && age != DonatedFolderAge.InStep) await ReverifyAsync(status, age, stopping);
         }
-        var changed = table.ListFolders()
-            .Where(each => each.Folder.Donation is { } id && !each.Folder.Matches(donations.GetValueOrDefault(id)))
+        var changed = table
+            .FindFolders((_, folder) => folder.Donation is { } id && !folder.Matches(donations.GetValueOrDefault(id)))
             .Select(each => each.Folder.Key.Model)
             .Concat(table.Unavailable.Values.SelectMany(folders => folders)
                 .Where(folder => HasChanged(folder, donations.GetValueOrDefault(folder.Donation)))

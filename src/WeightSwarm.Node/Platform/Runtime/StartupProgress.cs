@@ -1,0 +1,24 @@
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>How far the daemon has got with starting. Thread-safe.</summary>
+internal sealed class StartupProgress
+{
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _loaded, _total;
+
+    /// <summary>Completes when the daemon accepts commands.</summary>
+    public Task Ready => _ready.Task;
+
+    /// <summary>Records that so many of the local models have been loaded.</summary>
+    public void SetLoaded(int loaded, int total)
+    {
+        Volatile.Write(ref _total, total);
+        Volatile.Write(ref _loaded, loaded);
+    }
+
+    public void SetReady() => _ready.TrySetResult();
+
+    /// <summary>Describes the progress in a phrase such as "12 of 40 models loaded".</summary>
+    public string Describe() => FormattableString.Invariant(
+        $"{Volatile.Read(ref _loaded)} of {Volatile.Read(ref _total)} models loaded");
+}
