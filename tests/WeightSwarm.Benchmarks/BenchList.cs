@@ -8,6 +8,7 @@ using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Seeding;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Benchmarks.Terabytes;
 using WeightSwarm.IntegrationTests.Daemon.Hostile;
 
 namespace WeightSwarm.Benchmarks;
@@ -66,9 +67,8 @@ internal static class BenchList
             {Folder}
             {Json}
             """, LoadingBench.Run),
-        ["models"] = new("the cost of 2,000 models to one daemon: startup, idle processor time, memory", $"""
+        ["models"] = new("2,000 models served from their owner's folders: adding, startup, idle CPU, memory", $"""
               --models N        models in the catalogue (2000)
-              --place PLACE     folder: served in place; donation: stored in a donation (folder)
               --seconds N       duration of the idle measurement (60)
             {Folder}
             {Json}
@@ -110,6 +110,20 @@ internal static class BenchList
               --target DIR      folder to download to (the temporary folder)
             {Json}
             """, SpeedBench.Run),
+        ["terabytes"] = new("a donation of terabytes or of 2,000 models, compared with libtorrent", $"""
+              --only LIST       stages to run: sizes, parts, models (all)
+              --small TB        sizes: the node's first size, in sparse files (2)
+              --large TB        sizes: its second size, at which it also fetches and seeds (20)
+              --ask SECONDS     sizes: time for a peer to get one piece of every model (120)
+              --file SIZE       sizes, parts: size of three files; one part of each is fetched (43000000000)
+              --part SIZE       sizes, parts: size of that part; the folder needs 12 times as much (1G)
+              --models N        models: number of small models (2000)
+              --seconds N       models: duration of the idle measurement (60)
+              --rest SECONDS    wait before memory at rest is read (45)
+              --cut SECONDS     fails if a start or a fetch takes longer (1800)
+            {Folder}
+            {Json}
+            """, TerabytesBench.Run),
     };
 
     private static int RunPlanner(string[] arguments)

@@ -108,7 +108,9 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
         Record("models lost", left.Count - surviving.Count);
         surviving.ForEach(Restore);
         Record("models restored and compared with the original", surviving.Count);
-        Record("MB of peak memory, largest daemon", _live.Values.Max(daemon => daemon.GetMemoryBytes("VmHWM")) / 1e6);
+        Record(
+            "MB of peak memory, largest daemon",
+            _live.Values.Max(daemon => daemon.Process.GetMemoryBytes("VmHWM")) / 1e6);
     }
 
     private void Restore(string model)

@@ -75,12 +75,12 @@ internal static class FloodBench
         var (rate, kinds) = ((int)options.GetBytes("rate", 10_000_000), GetKinds(options));
         var peers = Enumerable.Range(0, options.GetNumber("peers", 50)).Select(i => new HostilePeer(
             invite.Addresses[0], invite.Network, kinds[i % kinds.Length], i, rate, Pause.Every)).ToList();
-        var memory = attacked.GetMemoryBytes("VmRSS");
+        var memory = attacked.Process.GetMemoryBytes("VmRSS");
         using var stop = new CancellationTokenSource();
         var attack = Task.WhenAll(peers.Select(p => Task.Run(() => p.RunAsync(stop.Token))));
         var banned = MeasureBanTimeAsync(attacked, peers, stop.Token);
         var flooded = await pair.MeasureAsync(daemon, window);
-        var growth = attacked.GetMemoryBytes("VmRSS") - memory;
+        var growth = attacked.Process.GetMemoryBytes("VmRSS") - memory;
         await stop.CancelAsync();
         await attack;
         var result = new Result(
@@ -156,7 +156,7 @@ internal static class FloodBench
         {
             using var process = Process.GetCurrentProcess();
             var own = process.TotalProcessorTime;
-            var cpu = daemon.MeasureCpuShareAsync(window);
+            var cpu = daemon.Process.MeasureCpuShareAsync(window);
             List<Task<double>> delays = [];
             using var end = new CancellationTokenSource(window);
             try

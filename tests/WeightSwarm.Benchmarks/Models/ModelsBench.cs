@@ -4,13 +4,12 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Models;
 
 /// <summary>
-/// Measures a daemon's startup time, idle CPU use and memory with thousands of models. Targets for 2,000 models: 30 s,
-/// 2% of a core, 400 MB.
+/// Measures a daemon's startup time, idle CPU use and memory with thousands of models that it serves from their
+/// owner's folders. Targets for 2,000 models: 30 s, 2% of a core, 400 MB.
 /// </summary>
 internal static class ModelsBench
 {
-    private const int WeightBytes = 300_000, MaxSettlingSeconds = 60;
-    private const double SettledShare = 0.05;
+    private const int WeightBytes = 300_000;
 
     private sealed record Result(
         int Models, double AddSeconds, double IdleShare, double StopSeconds, double StartSeconds,
@@ -18,8 +17,7 @@ internal static class ModelsBench
 
     public static int Run(string[] arguments)
     {
-        var options = new BenchOptions(arguments, "models", "seconds", "place", "folder", "json");
-        if (options.GetText("place", "folder") == "donation") return DonatedBench.Run(options);
+        var options = new BenchOptions(arguments, "models", "seconds", "folder", "json");
         // Keep the name short: the control socket's path length is limited.
         var name = $"weightswarm-models-{Guid.NewGuid():N}"[..30];
         var root = Path.Combine(options.GetText("folder", Path.GetTempPath()), name);
@@ -55,33 +53,33 @@ internal static class ModelsBench
                 if (i % 100 == 99) Console.Error.WriteLine($"{i + 1} of {models} added");
             }
             seconds = TimeProvider.System.GetElapsedTime(from).TotalSeconds;
-            share = await first.MeasureCpuShareAsync(idle);
+            share = await first.Process.MeasureCpuShareAsync(idle);
             stop = await first.StopAsync();
         }
         var (second, start) = await DaemonProcess.StartAsync(state);
         await using (second)
         {
             await WaitUntilHeldAsync(second, models);
-            await WaitUntilIdleAsync(second);
-            var later = await second.MeasureCpuShareAsync(idle);
+            await second.Process.WaitUntilSettledAsync(TimeSpan.FromMinutes(1));
+            var later = await second.Process.MeasureCpuShareAsync(idle);
             return new Result(
-                models, seconds, share, stop.TotalSeconds, start.TotalSeconds, later, second.GetMemoryBytes("VmRSS"),
-                second.GetMemoryBytes("RssAnon"));
+                models, seconds, share, stop.TotalSeconds, start.TotalSeconds, later,
+                second.Process.GetMemoryBytes("VmRSS"), second.Process.GetMemoryBytes("RssAnon"));
         }
     }
 
-    /// <summary>Adds one model in place and returns its catalogue entry.</summary>
-    public static async Task<ModelInfo> AddAsync(DaemonProcess daemon, string root, int model)
+    /// <summary>Adds one model in place.</summary>
+    private static async Task AddAsync(DaemonProcess daemon, string root, int model)
     {
         using var call = daemon.Control.Add(
             new AddRequest { Path = GetFolder(root, model), Name = $"bench/m{model}", Licence = "MIT" });
         ModelInfo? added = null;
         while (await call.ResponseStream.MoveNext(default)) added = call.ResponseStream.Current.Result?.Model ?? added;
-        return added ?? throw new InvalidOperationException($"model {model} was not added");
+        if (added is null) throw new InvalidOperationException($"model {model} was not added");
     }
 
     /// <summary>Waits until the daemon holds the given number of single-slice models.</summary>
-    public static async Task WaitUntilHeldAsync(DaemonProcess daemon, int models)
+    private static async Task WaitUntilHeldAsync(DaemonProcess daemon, int models)
     {
         while (true)
         {
@@ -91,17 +89,8 @@ internal static class ModelsBench
         }
     }
 
-    /// <summary>Waits until startup work is done, meaning one second of low CPU use.</summary>
-    public static async Task WaitUntilIdleAsync(DaemonProcess daemon)
-    {
-        for (var second = 0; second < MaxSettlingSeconds; second++)
-            if (await daemon.MeasureCpuShareAsync(TimeSpan.FromSeconds(1)) < SettledShare) return;
-        throw new InvalidOperationException(
-            $"the daemon still uses over {SettledShare:P0} of a core {MaxSettlingSeconds} s after startup");
-    }
-
     /// <summary>Creates model folders with one small weight file each.</summary>
-    public static void CreateModels(string root, int models)
+    private static void CreateModels(string root, int models)
     {
         var random = new Random(20_260_101);
         var weights = new byte[WeightBytes];
@@ -114,7 +103,7 @@ internal static class ModelsBench
         }
     }
 
-    public static string GetFolder(string root, int model) =>
+    private static string GetFolder(string root, int model) =>
         Path.Combine(root, "models", model.ToString(CultureInfo.InvariantCulture));
 
     private static void Print(Result r)
@@ -127,6 +116,6 @@ internal static class ModelsBench
         Console.WriteLine($"of which anonymous memory {r.AnonymousBytes / 1e6:0} MB");
     }
 
-    public static void PrintRow(string label, string measured, double shareOfLimit) =>
+    private static void PrintRow(string label, string measured, double shareOfLimit) =>
         Console.WriteLine($"{label,-16} {measured,20} {shareOfLimit,6:0.00} of the limit");
 }

@@ -65,7 +65,7 @@ internal static class RelayBench
             await RetryAsync(() => Ask(ReaderSite, "show", $"org/{model}"));
         }
 
-        var result = new Result([], [], relay.GetMemoryBytes("VmRSS"), 0);
+        var result = new Result([], [], relay.Process.GetMemoryBytes("VmRSS"), 0);
         for (var round = 0; round < options.GetNumber("rounds", 3); round++)
             foreach (var (model, rates) in new[] { ("direct", result.Direct), ("relayed", result.Relayed) })
             {
@@ -74,7 +74,7 @@ internal static class RelayBench
                 rates.Add(bytes / Stopwatch.GetElapsedTime(started).TotalSeconds);
                 Directory.Delete(target, recursive: true);
             }
-        return result with { RelayPeakBytes = relay.GetMemoryBytes("VmHWM") };
+        return result with { RelayPeakBytes = relay.Process.GetMemoryBytes("VmHWM") };
     }
 
     /// <summary>Repeats a command that fails until a record has spread through the network.</summary>

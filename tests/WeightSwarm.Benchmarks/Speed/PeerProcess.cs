@@ -10,6 +10,8 @@ namespace WeightSwarm.Benchmarks.Speed;
 internal sealed class PeerProcess : IAsyncDisposable
 {
     private const double TicksPerSecond = 100;
+    // Above the idle use of a wasteful program, which must be measurable too.
+    private const double SettledShare = 0.15;
 
     private readonly Process _process;
     private readonly ConcurrentQueue<string> _lines = new();
@@ -79,6 +81,34 @@ internal sealed class PeerProcess : IAsyncDisposable
         {
             return 0;
         }
+    }
+
+    /// <summary>Measures CPU use over the given time, as a fraction of one core.</summary>
+    public async Task<double> MeasureCpuShareAsync(TimeSpan time)
+    {
+        var (cpu, from) = (GetCpuSeconds(), Stopwatch.GetTimestamp());
+        await Pause.WhileMeasuringAsync(time);
+        return (GetCpuSeconds() - cpu) / Stopwatch.GetElapsedTime(from).TotalSeconds;
+    }
+
+    /// <summary>Returns a field of /proc/PID/status in bytes: VmRSS, RssAnon or VmHWM.</summary>
+    public long GetMemoryBytes(string name)
+    {
+        var line = File.ReadLines($"/proc/{_process.Id}/status")
+            .First(line => line.StartsWith($"{name}:", StringComparison.Ordinal));
+        var kibibytes = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
+        return 1024 * long.Parse(kibibytes, CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Waits until startup work is done, meaning two seconds in which little CPU time is used.</summary>
+    public async Task WaitUntilSettledAsync(TimeSpan timeout)
+    {
+        var from = Stopwatch.GetTimestamp();
+        while (await MeasureCpuShareAsync(TimeSpan.FromSeconds(2)) >= SettledShare)
+            if (Stopwatch.GetElapsedTime(from) > timeout)
+                throw new TimeoutException(
+                    $"{_process.StartInfo.FileName} still uses over {SettledShare:P0} of a core after " +
+                    $"{timeout.TotalSeconds} s");
     }
 
     public async ValueTask DisposeAsync()

@@ -32,6 +32,15 @@ internal sealed class BenchOptions
             : throw new BenchUsageException($"--{name} takes a whole number, not '{text}'");
     }
 
+    public double GetDecimal(string name, double defaultValue)
+    {
+        if (!_values.TryGetValue(name, out var text)) return defaultValue;
+        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            && double.IsFinite(number)
+            ? number
+            : throw new BenchUsageException($"--{name} takes a number like 2 or 0.5, not '{text}'");
+    }
+
     /// <summary>Returns a size in bytes. K, M and G are powers of 1024.</summary>
     public long GetBytes(string name, long defaultValue)
     {

@@ -9,6 +9,10 @@ internal static class Command
     /// <summary>Returns the program's output. Throws if it fails.</summary>
     public static string GetOutput(string program, params string[] arguments) => Run(program, arguments).Output;
 
+    /// <summary>Returns the program's output, or null if it fails.</summary>
+    public static string? TryGetOutput(string program, params string[] arguments) =>
+        RunUnchecked(program, arguments) is (0, var output, _) ? output : null;
+
     /// <summary>Measures a program's run time, including startup.</summary>
     public static Cost Measure(string program, params string[] arguments)
     {
@@ -21,6 +25,13 @@ internal static class Command
 
     private static (string Output, string Error) Run(string program, string[] arguments)
     {
+        var (exitCode, output, error) = RunUnchecked(program, arguments);
+        if (exitCode == 0) return (output, error);
+        throw new InvalidOperationException($"{program} {string.Join(' ', arguments)} exited with {exitCode}: {error}");
+    }
+
+    private static (int ExitCode, string Output, string Error) RunUnchecked(string program, string[] arguments)
+    {
         using var process = Process.Start(new ProcessStartInfo(program, arguments)
         {
             RedirectStandardOutput = true,
@@ -29,8 +40,6 @@ internal static class Command
         var error = process.StandardError.ReadToEndAsync();
         var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
-        if (process.ExitCode == 0) return (output, error.Result);
-        throw new InvalidOperationException(
-            $"{program} {string.Join(' ', arguments)} exited with {process.ExitCode}: {error.Result}");
+        return (process.ExitCode, output, error.Result);
     }
 }

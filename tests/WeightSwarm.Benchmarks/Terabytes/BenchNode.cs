@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using WeightSwarm.Benchmarks.Models;
+using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Benchmarks.Terabytes;
+
+/// <summary>The cost of one start.</summary>
+/// <param name="AnswerSeconds">Time until <c>status</c> first succeeds.</param>
+/// <param name="CpuSeconds">The daemon's CPU time once it holds all its models and has settled.</param>
+internal sealed record StartCost(double AnswerSeconds, double CpuSeconds);
+
+/// <summary>A node with a donation, whose daemon is stopped to plant models and then started again.</summary>
+/// <param name="state">The state folder. The donation is created beside it.</param>
+/// <param name="timeout">The longest wait for a start or a fetch.</param>
+internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposable
+{
+    // Donations count allocated blocks, so sparse models take almost none of this.
+    private const long DonationBytes = 20_000_000_000;
+
+    private static readonly TimeSpan _fetchPollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly List<PlantedModel> _models = [];
+    private string? _founderState;
+    private DaemonProcess? _daemon;
+    private long _emptyStateBytes;
+
+    public IReadOnlyList<PlantedModel> Models => _models;
+    public long PlantedBytes => _models.Sum(model => model.Entry.Bytes);
+    public PeerProcess Process => Daemon.Process;
+
+    /// <summary>The BitTorrent port of the running daemon.</summary>
+    public int Port => (int)GetStatus().Ports.Torrent;
+
+    private string FounderState => _founderState ?? state;
+    private DaemonProcess Daemon => _daemon ?? throw new InvalidOperationException($"no daemon runs on {state}");
+
+    /// <summary>Starts the daemon in a new network. It keeps one copy, so no node fetches unless asked to.</summary>
+    public async Task CreateNetworkAsync()
+    {
+        await StartAsync();
+        Run("network", "create", "bench", "--copies", "1", "--domains", "node");
+        Donate();
+    }
+
+    /// <summary>Starts the daemon and joins the network of a running founder.</summary>
+    public async Task JoinAsync(BenchNode founder)
+    {
+        await StartAsync();
+        _founderState = founder.FounderState;
+        Run("network", "join", (await founder.Daemon.Control.InviteAsync(new InviteRequest())).Invite);
+        Donate();
+    }
+
+    /// <summary>Stops the daemon and adds models to the catalogue and to its donation.</summary>
+    public async Task PlantAsync(IEnumerable<SparseModel> models, FileOrigin? origin)
+    {
+        await StopAsync();
+        if (_models.Count == 0) _emptyStateBytes = MeasureStateBytes();
+        _models.AddRange(ModelPlanter.Plant(state, FounderState, models, origin));
+    }
+
+    /// <summary>Starts or restarts the daemon. Returns when it holds all planted bytes and has settled.</summary>
+    public async Task<StartCost> StartAsync()
+    {
+        await StopAsync();
+        var watch = Stopwatch.StartNew();
+        _daemon = DaemonProcess.Launch(state, "--local-origins");
+        long? held;
+        while ((held = ReadHeldBytes()) is null)
+        {
+            CheckProgress(watch, "does not answer");
+            await Pause.BetweenPollsAsync();
+        }
+        var answerSeconds = watch.Elapsed.TotalSeconds;
+        // Ask again only when the daemon is quiet, because each answer adds to the CPU time being measured.
+        for (; (held ?? 0) < PlantedBytes; held = ReadHeldBytes())
+        {
+            CheckProgress(watch, $"holds {held} of {PlantedBytes} bytes");
+            await Process.WaitUntilSettledAsync(timeout);
+        }
+        if (_models.Count > 0) await Process.WaitUntilSettledAsync(timeout);
+        return new StartCost(answerSeconds, Process.GetCpuSeconds());
+    }
+
+    /// <summary>Makes the daemon fetch the first slice of each model in turn, by reading from its endpoint.</summary>
+    public async Task FetchFirstSlicesAsync(IEnumerable<PlantedModel> models)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = timeout };
+        http.DefaultRequestHeaders.Range = new RangeHeaderValue(0, 0);
+        foreach (var name in models.Select(model => model.Entry.Model))
+        {
+            var (before, watch) = (GetStatus(), Stopwatch.StartNew());
+            var url = $"http://127.0.0.1:{before.Ports.Http}/{name}/resolve/main/{SparseModel.GetFileName(0)}";
+            // Requests fail until gossip has delivered the model's entry and its holder.
+            while (GetStatus().SlicesHeld <= before.SlicesHeld)
+            {
+                using var response = await http.GetAsync(url);
+                CheckProgress(watch, $"has no part of {name} (HTTP status {response.StatusCode})");
+                await Pause.WhileMeasuringAsync(_fetchPollInterval);
+            }
+        }
+    }
+
+    /// <summary>Returns the mean CPU seconds that a command costs, in the daemon and in the command itself.</summary>
+    public double MeasureCommand(string command, int rounds)
+    {
+        var daemonBefore = Process.GetCpuSeconds();
+        var own = Enumerable.Range(0, rounds)
+            .Sum(_ => Command.Measure(DaemonProcess.Executable, "--state", state, command).CpuSeconds);
+        return (own + Process.GetCpuSeconds() - daemonBefore) / rounds;
+    }
+
+    /// <summary>Stops the daemon and returns the disk space, in bytes, that models added to its state folder.</summary>
+    public async Task<long> MeasureStateGrowthAsync()
+    {
+        await StopAsync();
+        return MeasureStateBytes() - _emptyStateBytes;
+    }
+
+    public ValueTask DisposeAsync() => _daemon?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private async Task StopAsync()
+    {
+        if (_daemon is null) return;
+        await _daemon.StopAsync();
+        await _daemon.DisposeAsync();
+        _daemon = null;
+    }
+
+    private void Donate() => Run("donate", $"{DonationBytes}", $"{state}-donation");
+
+    private void Run(params string[] arguments) =>
+        Command.GetOutput(DaemonProcess.Executable, ["--state", state, .. arguments]);
+
+    private StatusReply GetStatus() => Daemon.Control.Status(new StatusRequest());
+
+    /// <summary>Returns the bytes that <c>status</c> reports as held, or null if the command fails.</summary>
+    private long? ReadHeldBytes() =>
+        Command.TryGetOutput(DaemonProcess.Executable, "--state", state, "--json", "status") is { } json
+            ? JsonSerializer.Deserialize<JsonElement>(json).GetProperty("bytes_held").GetInt64() : null;
+
+    private long MeasureStateBytes() => long.Parse(
+        Command.GetOutput("du", "--summarize", "--block-size=1", state).Split('\t')[0], CultureInfo.InvariantCulture);
+
+    private void CheckProgress(Stopwatch watch, string problem)
+    {
+        if (Process.HasExited) throw new InvalidOperationException($"the daemon on {state} exited: {Process.Tail}");
+        if (watch.Elapsed > timeout)
+            throw new TimeoutException(
+                $"after {timeout.TotalSeconds} s (--cut) the daemon on {state} {problem}: {Process.Tail}");
+    }
+}

@@ -1,0 +1,71 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Benchmarks.Terabytes;
+
+/// <summary>A model in a node's donation, with the paths of its .torrent and its save folder.</summary>
+internal sealed record PlantedModel(Entry Entry, string Torrent, string Folder);
+
+/// <summary>Writes models into the state and donation of a stopped daemon, as if it had fetched them.</summary>
+internal static class ModelPlanter
+{
+    /// <param name="state">The state folder of a network member with one donation.</param>
+    /// <param name="founderState">The state folder with the founder's key, which signs the catalogue entries.</param>
+    /// <param name="models">Enumerated once, so that only one model's hashes are in memory at a time.</param>
+    /// <param name="origin">The server that the entries name as their origin; null for none.</param>
+    public static List<PlantedModel> Plant(
+        string state, string founderState, IEnumerable<SparseModel> models, FileOrigin? origin)
+    {
+        List<PlantedModel> planted = [];
+        using (var store = NodeStore.Open(state, TimeProvider.System))
+        {
+            var donation = store.Donations.List().Single();
+            foreach (var model in models)
+            {
+                var folder = DonatedFolderStructure.GetModelFolder(donation.Path, model.Entry.ModelId);
+                model.WriteFiles(folder);
+                store.Content.Put(model.Manifest.ToBytes().Span);
+                var hash = store.Content.Put(model.Torrent).ToString();
+                store.Models.Add(new LocalModelKey(model.Entry.ModelId, folder), donation.Id, []);
+                var entry = model.Entry with { Origin = origin?.GetUrl(Path.Combine(folder, model.TorrentName)) ?? "" };
+                planted.Add(new PlantedModel(entry, Path.Combine(state, "content", hash[..2], hash), folder));
+            }
+            AddToCatalogue(store, founderState, planted);
+        }
+        MarkVerified(state, planted);
+        return planted;
+    }
+
+    private static void AddToCatalogue(NodeStore store, string founderState, List<PlantedModel> models)
+    {
+        using var founder = NodeKey.Load(Directory.GetFiles(founderState, "founder-*.key").Single());
+        var (network, nowMs) = (store.Membership.Get()!.Network, GetUnixMs());
+        store.Records.Upsert(models
+            .Select(model => RecordEnvelopeCodec.Write(
+                founder, network, RecordKind.Entry, model.Entry.ModelId.ToArray(),
+                RecordBodyCodec.MapEntry(model.Entry), (ulong)nowMs, nowMs, GossipRecordSet.CatalogueTtlMs))
+            .Select(record => new StoredRecord(
+                new StoredRecordKey(record.Author, (uint)record.Kind, record.Subject.ToArray()), record.Seq,
+                record.IssuedMs + record.TtlMs, record.Bytes)));
+    }
+
+    // The store's own method syncs once per slice, and a terabyte has a thousand slices.
+    private static void MarkVerified(string state, List<PlantedModel> models)
+    {
+        using var database = Database.Open(Path.Combine(state, NodeStore.DatabaseName));
+        var nowMs = GetUnixMs();
+        database.Write(session =>
+        {
+            session.ExecuteEach(
+                "INSERT INTO local_slice (local_model, slice, verified_ms) " +
+                "SELECT id, $slice, $now FROM local_model WHERE model = $model",
+                models.SelectMany(model => Enumerable.Range(0, model.Entry.Slices), (model, slice) => (model, slice)),
+                row => [("$model", row.model.Entry.ModelId.ToArray()), ("$slice", row.slice), ("$now", nowMs)]);
+            return true;
+        });
+    }
+
+    private static long GetUnixMs() => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+}
