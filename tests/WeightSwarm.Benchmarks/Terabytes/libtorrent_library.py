@@ -10,6 +10,8 @@ import time
 import libtorrent as lt
 
 ERRORS = (lt.fastresume_rejected_alert, lt.file_error_alert, lt.torrent_error_alert, lt.hash_failed_alert)
+# An unfinished torrent keeps trying after this time, but no longer holds up the next one.
+STALL_SECONDS = 15
 
 categories = lt.alert.category_t
 session = lt.session({
@@ -18,7 +20,7 @@ session = lt.session({
     "enable_outgoing_utp": False, "enable_incoming_utp": False,
     "unchoke_slots_limit": -1,
     "alert_queue_size": 100_000,
-    "alert_mask": categories.status_notification | categories.error_notification,
+    "alert_mask": categories.status_notification | categories.error_notification | categories.connect_notification,
 })
 
 
@@ -56,21 +58,24 @@ def seed(models):
 
 def fetch(torrents, folder, port, pieces, parallel, keep, timeout):
     """Fetches the first pieces of each torrent from one peer, `parallel` torrents at a time, for at most `timeout`
-    seconds in total. Returns the seconds from connecting to the last piece, for each torrent that got them."""
-    waiting, connected_at, seconds = list(reversed(torrents)), {}, []
+    seconds in total. Returns the seconds from the first connection to the last piece, for each finished torrent."""
+    waiting, added_at, connected_at, seconds = list(reversed(torrents)), {}, {}, []
     deadline = time.monotonic() + timeout
-    while (waiting or connected_at) and time.monotonic() < deadline:
-        if waiting and len(connected_at) < parallel:
-            connected_at[add(waiting.pop(), folder, have=False, wanted=pieces)] = None
+    while (waiting or added_at) and (now := time.monotonic()) < deadline:
+        if waiting and sum(now - at < STALL_SECONDS for at in added_at.values()) < parallel:
+            added_at[add(waiting.pop(), folder, have=False, wanted=pieces)] = now
         for alert in read_alerts():
-            if isinstance(alert, lt.torrent_checked_alert) and alert.handle in connected_at:
-                connected_at[alert.handle] = time.monotonic()
+            if isinstance(alert, lt.torrent_checked_alert) and alert.handle in added_at:
                 alert.handle.connect_peer(("127.0.0.1", port))
-            elif isinstance(alert, lt.torrent_finished_alert) and connected_at.get(alert.handle):
+            elif isinstance(alert, lt.peer_connect_alert) and alert.handle in added_at:
+                # libtorrent connects up to a second after it is given a peer, which is not the peer's delay.
+                connected_at.setdefault(alert.handle, time.monotonic())
+            elif isinstance(alert, lt.torrent_finished_alert) and alert.handle in connected_at:
                 seconds.append(time.monotonic() - connected_at.pop(alert.handle))
+                del added_at[alert.handle]
                 if not keep:
                     session.remove_torrent(alert.handle, lt.session.delete_files)
-    for handle in connected_at:
+    for handle in added_at:
         session.remove_torrent(handle, lt.session.delete_files)
     return seconds
 
