@@ -18,6 +18,15 @@ public sealed record TorrentMemoryLimits
     /// <summary>At this size, no more torrents are loaded for peers. Those with pieces to fetch always are.</summary>
     public long HardBytes { get; init; } = 64 << 20;
 
+    /// <summary>
+    /// The memory for the Merkle trees of files that are being fetched. The default fits one file of up to 68 GB and
+    /// one of 8 GB, or nine of 8 GB. Fetches beyond that take turns.
+    /// </summary>
+    public long TreeBytes { get; init; } = 288 << 20;
+
+    /// <summary>Trees up to this size, which is that of a 1 GiB file, never wait.</summary>
+    public long SmallTreeBytes { get; init; } = 4 << 20;
+
     /// <summary>The size of Merkle trees that are no longer needed at which even a busy torrent is reloaded.</summary>
     public long StaleTreeBytes { get; init; } = 48 << 20;
 
@@ -27,6 +36,14 @@ public sealed record TorrentMemoryLimits
     /// </summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The clock for the timeouts.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    /// <summary>The clock for the timeouts. The default one stands still, so that nothing is unloaded.</summary>
+    public TimeProvider Time { get; init; } = new StoppedClock();
+
+    private sealed class StoppedClock : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 }

@@ -13,11 +13,14 @@ internal sealed class EngineTorrent
     private bool _finishedWhileChecking;
     private string _error = "";
 
-    public EngineTorrent(NativeTorrent native, ManagedTorrent owner, TorrentSpec spec, TimeProvider time)
+    public EngineTorrent(
+        NativeTorrent native, ManagedTorrent owner, TorrentSpec spec, MerkleTreeBudget trees,
+        TorrentMemoryLimits limits)
     {
         Native = native;
         Owner = owner;
-        Usage = new TorrentUsage(spec.Stored, time);
+        Usage = new TorrentUsage(limits.Time);
+        Fetched = new FetchedFiles(owner, trees, limits);
         ReadOnly = spec.ReadOnly;
         AdditionId = spec.AdditionId;
         _announced = new bool[owner.Pieces];
@@ -26,6 +29,7 @@ internal sealed class EngineTorrent
     public NativeTorrent Native { get; }
     public ManagedTorrent Owner { get; }
     public TorrentUsage Usage { get; }
+    public FetchedFiles Fetched { get; }
     public string Key => Owner.Key;
     public bool ReadOnly { get; }
     public long AdditionId { get; }
@@ -79,7 +83,7 @@ internal sealed class EngineTorrent
     {
         lock (_lock)
         {
-            if (_checking || _error.Length > 0 && Usage.HasFetched)
+            if (_checking || _error.Length > 0 && Fetched.Any)
                 return null;
             _isFrozen = true;
             return PieceRuns.Encode(_announced);

@@ -119,6 +119,7 @@ internal sealed class ManagedTorrent
             if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
                 || torrent.TryFreeze() is not { } have) return false;
             (_have, _loaded, _unloading) = (have, null, torrent);
+            if (torrent.Fetched.UsesBudget) _table.Trees.StopWaiting(this);
             _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
             return true;
         }
@@ -142,20 +143,27 @@ internal sealed class ManagedTorrent
         lock (_lock)
         {
             _priorities = PieceRuns.Encode(priorities);
-            if (_loaded is { } torrent)
-            {
-                torrent.Native.SetPriorities(priorities);
-                torrent.Usage.OnPrioritiesChanged(IsFetchingIn);
-            }
+            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
             else if (IsFetchingIn(0, Pieces) && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
         }
+    }
+
+    /// <summary>Starts fetching the files that have been waiting for memory, if there is enough now.</summary>
+    public void RetryWaitingFiles()
+    {
+        lock (_lock)
+            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
+            else _table.Trees.StopWaiting(this);
     }
 
     public byte[] GetPriorities() => Use(torrent => torrent.Native.GetPriorities(Pieces), () => _priorities.ToBytes());
 
     public void SetDeadline(int piece, int milliseconds)
     {
-        lock (_lock) EnsureLoaded(requester: null)?.Native.SetDeadline(piece, milliseconds);
+        lock (_lock)
+            // A deadline would make libtorrent fetch the piece whatever its priority.
+            if (EnsureLoaded(requester: null) is { } torrent && !torrent.Fetched.IsWaiting(piece))
+                torrent.Native.SetDeadline(piece, milliseconds);
     }
 
     /// <summary>Dials a peer. If the torrent is not loaded, does so once it has been loaded again.</summary>
@@ -163,7 +171,9 @@ internal sealed class ManagedTorrent
     {
         lock (_lock)
         {
-            _loaded?.Usage.Touch();
+            // The peer would be dropped as useless, and not be dialled again for a while.
+            if (_loaded is { Fetched.IsBlocked: true }) return;
+            if (!IsFetchingIn(0, Pieces)) _loaded?.Usage.Touch();
             if (_loaded is { } torrent) torrent.Native.Connect(peer);
             else if (_unloading is not null && !_pendingPeers.Contains(peer)) _pendingPeers.Add(peer);
         }
@@ -264,10 +274,10 @@ internal sealed class ManagedTorrent
         }
     }
 
-    /// <summary>Returns the size of the Merkle trees in memory, and of those that no wanted piece needs.</summary>
-    public (long All, long Stale) MeasureTrees()
+    /// <summary>Returns the size of the Merkle trees that no wanted piece needs, in bytes.</summary>
+    public long MeasureStaleTrees()
     {
-        lock (_lock) return _loaded?.Usage.MeasureTrees(IsFetchingIn) ?? default;
+        lock (_lock) return _loaded?.Fetched.MeasureStaleTrees(IsFetchingIn) ?? 0;
     }
 
     private bool IsFetchingIn(int start, int end) => !_spec.ReadOnly && (_loaded is { } torrent
@@ -305,18 +315,38 @@ internal sealed class ManagedTorrent
     private void Load(ReadOnlyMemory<byte> metainfo, bool checksFiles, IPAddress? requester)
     {
         RemovePlaceholder();
-        var spec = _spec with
-        {
-            Metainfo = metainfo,
-            PiecePriorities = _priorities.ToBytes(),
-            PieceFolders = _folders.ToBytes(),
-        };
-        var torrent = _loaded = _table.Load(this, spec, _have, checksFiles);
+        var torrent = _table.Create(this, _spec);
+        if (Stored is not null) torrent.Trust(_have, checksFiles);
         torrent.Usage.Requester = requester;
-        torrent.Usage.OnPrioritiesChanged(IsFetchingIn);
+        try
+        {
+            var spec = _spec with
+            {
+                Metainfo = metainfo,
+                PiecePriorities = Admit(torrent),
+                PieceFolders = _folders.ToBytes(),
+            };
+            torrent.Native.Add(spec, _have.ToBytes(), checksFiles);
+        }
+        catch (TorrentEngineException)
+        {
+            _table.Forget(torrent);
+            _table.Trees.StopWaiting(this);
+            throw;
+        }
+        _loaded = torrent;
         foreach (var url in _webSeeds) torrent.Native.AddWebSeed(url);
         foreach (var peer in _pendingPeers) torrent.Native.Connect(peer);
         _pendingPeers.Clear();
+    }
+
+    /// <summary>Returns the priorities to give to libtorrent, without the files that must wait for memory.</summary>
+    private byte[] Admit(EngineTorrent torrent)
+    {
+        var priorities = _priorities.ToBytes();
+        if (IsFetchingIn(0, Pieces)) torrent.Usage.OnFetching();
+        torrent.Fetched.Admit(priorities, IsFetchingIn);
+        return priorities;
     }
 
     private async Task UnloadAsync(EngineTorrent torrent, TorrentStatus status, bool reloads)
@@ -324,7 +354,7 @@ internal sealed class ManagedTorrent
         try
         {
             // Otherwise a write could fail unnoticed, and its piece would count as present.
-            if (torrent.Usage.HasFetched) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            if (torrent.Fetched.Any) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             await torrent.RemoveAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)

@@ -46,8 +46,8 @@ internal sealed class OnDemandTorrents : IDisposable
                 break;
             case NativeAlertType.DhtPeers:
                 var peers = MemoryMarshal.Cast<byte, NativeEndpoint>(alert.Data.Bytes[InfoHashBytes..]).ToArray();
-                Announcer.OnPeersFound(
-                    Convert.ToHexStringLower(alert.Data.Bytes[..InfoHashBytes]), peers.Select(peer => peer.ToEndPoint()));
+                var infoHash = Convert.ToHexStringLower(alert.Data.Bytes[..InfoHashBytes]);
+                Announcer.OnPeersFound(infoHash, peers.Select(peer => peer.ToEndPoint()));
                 break;
         }
     }

@@ -11,7 +11,8 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
 {
     // Smaller trees are not worth a reload of a torrent that would otherwise stay in memory.
     private const long NegligibleTreeBytes = 1 << 20;
-    private const int PeersFactor = 4, AwaitedFactor = 10;
+    // Multiples of the idle timeout: with peers, while a peer is awaited, and for one turn at the tree budget.
+    private const int PeersFactor = 4, AwaitedFactor = 10, TurnFactor = 4;
 
     private bool _needsTrim;
 
@@ -40,11 +41,10 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
-        var fetching = loaded.Where(torrent => torrent.Usage.HasFetched && torrent.Owner.IsFetching).ToHashSet();
-        foreach (var torrent in fetching) torrent.Usage.OnFetching();
-        var bytes = loaded.Sum(torrent => torrent.Owner.Bytes);
+        foreach (var torrent in torrents.Trees.Waiting) torrent.RetryWaitingFiles();
+        var (waiting, bytes) = (torrents.Trees.Waiting, loaded.Sum(torrent => torrent.Owner.Bytes));
         foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.Quiet))
-            if (torrent.Owner.Loaded == torrent && TryUnload(torrent, fetching, bytes > limits.SoftBytes))
+            if (torrent.Owner.Loaded == torrent && TryUnload(torrent, waiting, bytes > limits.SoftBytes))
                 (bytes, _needsTrim) = (bytes - torrent.Owner.Bytes, true);
         if (KeepsAll && loaded.Count < torrents.StoredCount)
             foreach (var torrent in torrents.Stored)
@@ -62,23 +62,25 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         return all < limits.HardBytes && own < limits.PerAddressBytes;
     }
 
-    private bool TryUnload(EngineTorrent torrent, HashSet<EngineTorrent> fetching, bool isTight)
+    private bool TryUnload(EngineTorrent torrent, ManagedTorrent[] waiting, bool isTight)
     {
         var (owner, usage) = (torrent.Owner, torrent.Usage);
-        var stale = usage.HasFetched ? owner.MeasureTrees().Stale : 0;
-        var isFetching = fetching.Contains(torrent);
-        if ((isFetching || KeepsAll) && stale < (isFetching ? limits.StaleTreeBytes : NegligibleTreeBytes)) return false;
+        var stale = torrent.Fetched.Any ? owner.MeasureStaleTrees() : 0;
+        var isFetching = (torrent.Fetched.Any || waiting.Contains(owner)) && owner.IsFetching;
+        if (isFetching) usage.OnFetching();
+        var isInTheWay = waiting.Length > 0 && torrent.Fetched.UsesBudget;
+        if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
+            return false;
         var status = owner.GetStatus();
         usage.OnStatus(status);
-        if (stale >= limits.StaleTreeBytes)
-        {
-            // The next slice of the same file may be about to start, unless the node has moved on to another model.
-            var wait = isFetching || fetching.Count > 0 ? TimeSpan.Zero : limits.IdleTimeout;
-            return usage.SinceFetching >= wait && owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
-        }
+        // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
+        var mustFreeTrees = stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout)
+            || isInTheWay && (stale > limits.SmallTreeBytes || waiting.Any(other => other != owner)
+                && (usage.Quiet >= limits.IdleTimeout || usage.Age >= limits.IdleTimeout * TurnFactor));
+        if (mustFreeTrees) return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
         var timeout = isTight ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
             : usage.AwaitsPeer ? limits.IdleTimeout * AwaitedFactor
             : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
-        return usage.Quiet >= timeout && owner.TryUnload(status, reloads: false);
+        return usage.Quiet >= timeout && usage.SinceFetching >= timeout && owner.TryUnload(status, reloads: false);
     }
 }

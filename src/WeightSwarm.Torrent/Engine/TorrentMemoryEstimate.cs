@@ -16,7 +16,6 @@ internal static class TorrentMemoryEstimate
     /// Returns the size of a file's full Merkle tree. libtorrent allocates it when the file's first piece arrives, and
     /// frees it only with the torrent.
     /// </summary>
-    public static long ForTree(StoredTorrent torrent, int file) =>
-        2L * HashBytes
+    public static long ForTree(StoredTorrent torrent, int file) => torrent.FilePieces[file] == 1 ? 0 : 2L * HashBytes
         * (long)BitOperations.RoundUpToPowerOf2((ulong)(torrent.FilePieces[file] * torrent.PieceLength / LeafBytes));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Security.Cryptography;
 using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Torrent.Engine;
 /// Indexes the engine's torrents by key, for callers; by info-hash, for peers; and by the numeric tag that identifies
 /// them in libtorrent alerts. Thread-safe.
 /// </summary>
-internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider time)
+internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLimits limits)
 {
     // Handshakes and the DHT carry only the first 20 bytes of a v2 info-hash.
     private const int InfoHashDigits = 40;
@@ -22,6 +23,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
     private ulong _lastTag;
     private long _storedBytes;
     private int _storedCount;
+    private bool _acceptsPeers;
 
     /// <summary>All torrents that libtorrent has, including those being removed.</summary>
     public IEnumerable<EngineTorrent> Loaded => _byTag.Select(pair => pair.Value);
@@ -29,6 +31,8 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
     /// <summary>The torrents that can be unloaded, whether or not they are.</summary>
     public IEnumerable<ManagedTorrent> Stored =>
         _byKey.Select(pair => pair.Value).Where(torrent => torrent.Stored is not null);
+
+    public MerkleTreeBudget Trees { get; } = new(limits.TreeBytes);
 
     public int StoredCount => Volatile.Read(ref _storedCount);
 
@@ -65,7 +69,11 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
     }
 
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
-    public void Forget(EngineTorrent torrent) => _byTag.TryRemove(torrent.Native.Tag, out _);
+    public void Forget(EngineTorrent torrent)
+    {
+        torrent.Fetched.Release();
+        _byTag.TryRemove(torrent.Native.Tag, out _);
+    }
 
     /// <summary>Remembers a torrent that should be loaded but could not be.</summary>
     public void RetryLater(ManagedTorrent torrent)
@@ -87,8 +95,9 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
         {
             if (_byKey.ContainsKey(key))
                 return (key, false);
+            if (spec.Stored is not null) KeepAcceptingPeers();
             var torrent = new ManagedTorrent(this, spec, key, pieces);
-            // Register it before adding it to libtorrent, because its first events may arrive immediately.
+            // Register it first, because its first events may arrive immediately.
             _byKey[key] = torrent;
             if (spec.Stored is not null)
             {
@@ -110,23 +119,11 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
         }
     }
 
-    /// <summary>Adds a torrent to libtorrent. May be called on its network thread.</summary>
-    public EngineTorrent Load(ManagedTorrent owner, TorrentSpec spec, PieceRuns have, bool checksFiles)
+    /// <summary>Creates and indexes a torrent that is about to be added to libtorrent.</summary>
+    public EngineTorrent Create(ManagedTorrent owner, TorrentSpec spec)
     {
         var native = session.GetTorrent(Interlocked.Increment(ref _lastTag));
-        var torrent = new EngineTorrent(native, owner, spec, time);
-        if (spec.Stored is not null) torrent.Trust(have, checksFiles);
-        _byTag[native.Tag] = torrent;
-        try
-        {
-            native.Add(spec, have.ToBytes(), checksFiles);
-            return torrent;
-        }
-        catch (TorrentEngineException)
-        {
-            Forget(torrent);
-            throw;
-        }
+        return _byTag[native.Tag] = new EngineTorrent(native, owner, spec, Trees, limits);
     }
 
     public NativeTorrent AddPlaceholder(ManagedTorrent owner)
@@ -156,6 +153,15 @@ internal sealed class TorrentTable(NativeTorrentSession session, TimeProvider ti
         if (bad >= 0)
             throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
                 $"Piece {bad} of torrent {key} has priority {priorities[bad]}; it must be 0 to 7."));
+    }
+
+    // A session without torrents closes incoming connections at once, so it gets one that nobody knows.
+    private void KeepAcceptingPeers()
+    {
+        if (_acceptsPeers) return;
+        session.GetTorrent(Interlocked.Increment(ref _lastTag))
+            .AddPlaceholder(RandomNumberGenerator.GetBytes(InfoHashDigits / 2), v2: default);
+        _acceptsPeers = true;
     }
 
     private static void CheckFolder(TorrentSpec spec)

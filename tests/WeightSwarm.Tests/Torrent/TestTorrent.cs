@@ -24,6 +24,9 @@ internal sealed class TestTorrent
     public byte[] Metainfo { get; }
     public string Key { get; }
     public int Pieces => Files.Values.Sum(CountPieces);
+    public IReadOnlyList<int> FilePieces => [.. Files.Values.Select(CountPieces)];
+    public string InfoHashV1 =>
+        Convert.ToHexStringLower(MetainfoParser.Parse(Metainfo, isTrusted: true).Metainfo!.InfoHashV1.AsSpan());
     public long Bytes => Files.Values.Sum(static content => (long)content.Length);
 
     /// <summary>Two files of several pieces, a small one in nested folders, and an empty one.</summary>

@@ -49,7 +49,8 @@ public sealed class Metainfo
     /// Parses and validates an untrusted .torrent of at most <see cref="MaxBytes"/>, copying the bytes. Trackers, web
     /// seeds and comments are ignored; see <see cref="ToEngineBytes"/>.
     /// </summary>
-    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes, isTrusted: false);
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes) =>
+        MetainfoParser.Parse(bytes, isTrusted: false);
 
     /// <summary>
     /// Parses a .torrent without checking its piece layers against their roots, which is most of the work. The result

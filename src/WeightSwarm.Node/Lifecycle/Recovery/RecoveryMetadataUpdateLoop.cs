@@ -20,7 +20,8 @@ internal sealed class RecoveryMetadataUpdateLoop(
     RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure), IModelFolderObserver, IDiagnosticSource
 {
-    private const long MaxIntervalMs = 5000;
+    // A pass looks at every model, so the interval grows with their number, up to one planning interval.
+    private const long MinIntervalMs = 5000, IntervalMsPerModel = 30;
     private const int ChecksPerTrashPeriod = 7, PlansPerRetry = 10;
 
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
@@ -67,8 +68,8 @@ internal sealed class RecoveryMetadataUpdateLoop(
             while (true)
             {
                 var timings = await UpdateAsync(stopping);
-                await Task.Delay(
-                    TimeSpan.FromMilliseconds(Math.Min(timings.PlanMs, MaxIntervalMs)), clock.Time, stopping);
+                var intervalMs = Math.Max(MinIntervalMs, table.Models.Count * IntervalMsPerModel);
+                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(timings.PlanMs, intervalMs)), clock.Time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -27,7 +27,8 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     /// <summary>Starts the daemon's torrent engine.</summary>
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
     public TorrentEngineHost(
-        DaemonOptions options, ITorrentEngineFactory factory, ILogger<TorrentEngineHost>? log = null)
+        DaemonOptions options, ITorrentEngineFactory factory, TimeProvider time,
+        ILogger<TorrentEngineHost>? log = null)
     {
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
         try
@@ -37,6 +38,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
             {
                 AnnounceOnDemand = true,
                 DialsTcp = true,
+                Memory = new TorrentMemoryLimits { Time = time },
                 ExternalPort = options.AnnouncedTorrentPort,
                 SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
             });

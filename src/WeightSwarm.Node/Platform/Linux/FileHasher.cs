@@ -24,16 +24,24 @@ public static class FileHasher
         CancellationToken cancellation = default)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(expectedBytes, 1, BlockBytes));
-        for (long offset = 0; offset <= expectedBytes;)
+        var blockBytes = (int)Math.Clamp(expectedBytes, 1, BlockBytes);
+        var buffer = ArrayPool<byte>.Shared.Rent(blockBytes);
+        try
         {
-            cancellation.ThrowIfCancellationRequested();
-            var block = buffer.AsSpan(0, RandomAccess.Read(file, buffer, offset));
-            if (block.IsEmpty) break;
-            hash.AppendData(block);
-            onBlock?.Invoke(block, offset);
-            offset += block.Length;
+            for (long offset = 0; offset <= expectedBytes;)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var block = buffer.AsSpan(0, RandomAccess.Read(file, buffer.AsSpan(0, blockBytes), offset));
+                if (block.IsEmpty) break;
+                hash.AppendData(block);
+                onBlock?.Invoke(block, offset);
+                offset += block.Length;
+            }
+            return new Hash256(hash.GetHashAndReset());
         }
-        return new Hash256(hash.GetHashAndReset());
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 }

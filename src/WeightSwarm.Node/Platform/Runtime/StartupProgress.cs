@@ -9,9 +9,10 @@ internal sealed class StartupProgress
     /// <summary>Completes when the daemon accepts commands.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Records that so many of the local models have been loaded.</summary>
+    /// <summary>Records that so many of the local models have been loaded. The count never falls.</summary>
     public void SetLoaded(int loaded, int total)
     {
+        if (loaded < Volatile.Read(ref _loaded)) return;
         Volatile.Write(ref _total, total);
         Volatile.Write(ref _loaded, loaded);
     }

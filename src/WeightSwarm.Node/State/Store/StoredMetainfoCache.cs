@@ -46,7 +46,8 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
         : store.Use(hash, bytes => Metainfo.ParseTrusted(bytes).Metainfo?.WithoutHashes(() => Load(hash)));
 
     /// <summary>Returns and forgets the files that could not be loaded. Their models cannot be served.</summary>
-    public List<Hash256> TakeFailed() => _failed.IsEmpty ? [] : [.. _failed.Keys.Where(h => _failed.TryRemove(h, out _))];
+    public List<Hash256> TakeFailed() =>
+        _failed.IsEmpty ? [] : [.. _failed.Keys.Where(hash => _failed.TryRemove(hash, out _))];
 
     /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or invalid.</exception>
     private Metainfo Load(Hash256 hash)

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
@@ -9,21 +7,72 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed class FolderQueryTimeoutRunner
 {
     // A sleeping disk takes ten seconds to spin up.
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(12), _threadLifetime = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<string, Task> _pending = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _pending = new(StringComparer.Ordinal);
+    // Dedicated threads, so that a hung query does not tie up the thread pool. They are reused, because starting one
+    // costs several times as much as a query.
+    private readonly List<Worker> _idle = [];
 
     /// <summary>Returns the query's result, or null on timeout.</summary>
     public T? Run<T>(string folder, Func<T?> query)
         where T : class
     {
-        if (_pending.TryGetValue(folder, out var earlier) && !earlier.IsCompleted) return null;
-        // Use a dedicated thread so that a hung query does not tie up the thread pool.
-        var task = Task.Factory.StartNew(
-            query, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        _pending[folder] = task;
-        if (Task.WaitAny([task], _timeout) < 0) return null;
-        _pending.TryRemove(new KeyValuePair<string, Task>(folder, task));
-        return task.GetAwaiter().GetResult();
+        var task = new Task<T?>(query);
+        var done = new ManualResetEventSlim(initialState: false, spinCount: 0);
+        lock (_idle)
+        {
+            if (!_pending.Add(folder)) return null;
+            if (_idle.Count == 0) _idle.Add(new Worker(this));
+            var worker = _idle[^1];
+            _idle.RemoveAt(_idle.Count - 1);
+            worker.Start(folder, task, done);
+        }
+        return done.Wait(_timeout) ? task.GetAwaiter().GetResult() : null;
+    }
+
+    private sealed class Worker : IDisposable
+    {
+        private readonly FolderQueryTimeoutRunner _owner;
+        private readonly ManualResetEventSlim _hasWork = new(initialState: false, spinCount: 0);
+        private (string Folder, Task Query, ManualResetEventSlim Done) _work;
+
+        public Worker(FolderQueryTimeoutRunner owner)
+        {
+            _owner = owner;
+            new Thread(Run) { IsBackground = true, Name = "folder query" }.UnsafeStart();
+        }
+
+        public void Start(string folder, Task query, ManualResetEventSlim done)
+        {
+            _work = (folder, query, done);
+            _hasWork.Set();
+        }
+
+        public void Dispose() => _hasWork.Dispose();
+
+        private void Run()
+        {
+            using var self = this;
+            while (true)
+            {
+                if (!_hasWork.Wait(_threadLifetime))
+                {
+                    lock (_owner._idle)
+                        if (_owner._idle.Remove(this))
+                            return;
+                    continue;
+                }
+                var (folder, query, done) = _work;
+                _hasWork.Reset();
+                query.RunSynchronously(TaskScheduler.Default);
+                lock (_owner._idle)
+                {
+                    _owner._pending.Remove(folder);
+                    _owner._idle.Add(this);
+                }
+                done.Set();
+            }
+        }
     }
 }

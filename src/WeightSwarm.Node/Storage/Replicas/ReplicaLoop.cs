@@ -78,7 +78,11 @@ internal sealed class ReplicaLoop(
     {
         // Work that is already queued must not delay the start of the pumps.
         await Task.Yield();
-        await foreach (var work in queue.Reader.ReadAllAsync(stopping)) await DispatchAsync(work, stopping);
+        await foreach (var work in queue.Reader.ReadAllAsync(stopping))
+        {
+            if (work is not ReplicaWorkQueue.Refresh) update.OnActivity();
+            await DispatchAsync(work, stopping);
+        }
     }
 
     private Task DispatchAsync(ReplicaWorkQueue.Work work, CancellationToken stopping) => work switch

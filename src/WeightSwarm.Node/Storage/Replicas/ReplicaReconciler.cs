@@ -22,12 +22,7 @@ internal sealed partial class ReplicaReconciler(
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
-    // With more models than this, a change in the catalogue is noticed after several polls.
-    private const int ModelsPerPoll = 128;
-
     private readonly Dictionary<Hash256, LastReconciledState> _applied = [];
-    // The models that the current round of polls has yet to visit.
-    private readonly Queue<Hash256> _unpolled = [];
 
     /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
     private readonly record struct LastReconciledState(
@@ -36,12 +31,16 @@ internal sealed partial class ReplicaReconciler(
     /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        _unpolled.Clear();
-        await PollAsync(int.MaxValue, stopping);
+        await UnloadUnprovableAsync(stopping);
+        var (models, done) = (store.Models.ListIds(), 0);
+        foreach (var gone in _applied.Keys.Where(model => !models.Contains(model))) _applied.Remove(gone);
+        foreach (var (model, listing) in await listings.FindAsync(models, stopping))
+        {
+            startup.SetLoaded(done, models.Count);
+            await ReconcileAsync(model, listing, stopping);
+            startup.SetLoaded(++done, models.Count);
+        }
     }
-
-    /// <summary>Like <see cref="RunAsync(CancellationToken)"/>, but for a bounded number of models in turn.</summary>
-    public Task PollAsync(CancellationToken stopping) => PollAsync(ModelsPerPoll, stopping);
 
     /// <summary>Loads, shares or unloads one local model to match the database and the current network.</summary>
     public async Task RunAsync(Hash256 model, CancellationToken stopping)
@@ -88,28 +87,6 @@ internal sealed partial class ReplicaReconciler(
         await RunAsync(stopping);
         holdings.PublishCapacity();
         work.Done.SetFromTask(replaced);
-    }
-
-    private async Task PollAsync(int maxModels, CancellationToken stopping)
-    {
-        await UnloadUnprovableAsync(stopping);
-        var models = store.Models.ListIds();
-        if (_unpolled.Count == 0)
-        {
-            foreach (var gone in _applied.Keys.Where(model => !models.Contains(model))) _applied.Remove(gone);
-            foreach (var model in models) _unpolled.Enqueue(model);
-        }
-        List<Hash256> due = [];
-        while (due.Count < maxModels && _unpolled.TryDequeue(out var model))
-            if (models.Contains(model))
-                due.Add(model);
-        var done = 0;
-        foreach (var (model, listing) in await listings.FindAsync(due, stopping))
-        {
-            if (!startup.Ready.IsCompleted && due.Count == models.Count) startup.SetLoaded(done++, due.Count);
-            await ReconcileAsync(model, listing, stopping);
-        }
-        if (done > 0) startup.SetLoaded(done, done);
     }
 
     /// <summary>

@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Once a second, polls the replica state that raises no events: volumes, download origins, BitTorrent v1 torrents,
-/// fetch progress, duplicate files and space to be freed.
+/// fetch progress, duplicate files and space to be freed. <see cref="IdlePollThrottle"/> skips polls on a large, idle
+/// node.
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
@@ -24,18 +25,24 @@ internal sealed class ReplicaStatePoller(
     DonatedSpaceReturnManager returns, FileDeduplicator merger, ReplicaReconciler reconciler,
     DeleteModelOperation deletion, StopSharingModelOperation unsharing, UnrecordedSliceScanner scanner, Clock clock)
 {
-    // Disk usage is measured again after this many planning intervals: hourly in production.
-    private const int PlansPerRecount = 60;
+    // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
+    // daily, because their inodes are not all cached, and reading them would wake the disk.
+    private const int PlansPerRecount = 60, PlansPerLargeRecount = 24 * 60, ManyModels = 100;
 
+    private readonly IdlePollThrottle _throttle = new();
     // The network's timings as of the last release demand.
     private Timings? _timings;
     private bool _isClockSuspect;
     private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
+    /// <summary>Makes sure that the next poll is not skipped.</summary>
+    public void OnActivity() => _throttle.OnActivity();
+
     public async Task RunAsync(CancellationToken stopping)
     {
-        await ReconcileAsync(reconciler.PollAsync, stopping);
+        if (_throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
+        await ReconcileAsync(stopping);
         await deletion.UpdateAsync(stopping);
         await unsharing.UpdateAsync(stopping);
         await holdings.SettleReservationsAsync(stopping);
@@ -44,6 +51,7 @@ internal sealed class ReplicaStatePoller(
         {
             if (clock.Now.MonotonicMs >= replica.RestartAtMs) await torrents.RestartAsync(replica, stopping);
             if (replica.IsSettled || !table.IsCurrent(replica) || !replica.IsShared) continue;
+            _throttle.OnActivity();
             await v1Torrents.UpdateAsync(replica, stopping);
             holdings.PublishProgress(replica);
             // A repair may be waiting for a suspect slice that is cleared without a fetch.
@@ -60,7 +68,13 @@ internal sealed class ReplicaStatePoller(
     }
 
     /// <summary>Updates the local replicas after a disk, the catalogue or a stored catalogue entry changes.</summary>
-    public Task ReconcileAsync(CancellationToken stopping) => ReconcileAsync(reconciler.RunAsync, stopping);
+    public async Task ReconcileAsync(CancellationToken stopping)
+    {
+        await volumes.UpdateAsync(stopping);
+        returns.MarkHandovers();
+        await reconciler.RunAsync(stopping);
+        foreach (var replica in table.Models.Values) Scan(replica, stopping);
+    }
 
     /// <summary>Starts the scans of a model's folders that are due.</summary>
     public void Scan(LocalReplica replica, CancellationToken stopping) =>
@@ -74,14 +88,6 @@ internal sealed class ReplicaStatePoller(
     {
         if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
         return trash.RestoreDrained();
-    }
-
-    private async Task ReconcileAsync(Func<CancellationToken, Task> reconcileModels, CancellationToken stopping)
-    {
-        await volumes.UpdateAsync(stopping);
-        returns.MarkHandovers();
-        await reconcileModels(stopping);
-        foreach (var replica in table.Models.Values) Scan(replica, stopping);
     }
 
     /// <summary>Requests free space, empties the trash, then removes folders that the owner took back.</summary>
@@ -104,7 +110,8 @@ internal sealed class ReplicaStatePoller(
         if (clock.Now.MonotonicMs - _plannedAtMs < timings.PlanMs) return;
         _plannedAtMs = clock.Now.MonotonicMs;
         await absent.UpdateAsync(donations, timings, stopping);
-        if (++_plans % PlansPerRecount == 0) queue.RunInBackground(() => RecountAsync(donations));
+        if (++_plans % (table.Models.Count > ManyModels ? PlansPerLargeRecount : PlansPerRecount) == 0)
+            queue.RunInBackground(() => RecountAsync(donations));
     }
 
     private async Task<ReplicaWorkQueue.Work?> RecountAsync(IEnumerable<DonatedFolderStatus> donations)

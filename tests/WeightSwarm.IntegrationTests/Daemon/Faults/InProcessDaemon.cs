@@ -26,11 +26,12 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     private readonly LogLines _log = new();
     private readonly TaskCompletionSource<SwarmCoreWorkQueue> _inbox = new();
     private readonly TimeProvider _time;
+    private readonly Action<IServiceCollection>? _replace;
     private readonly Task<int> _running;
 
-    private InProcessDaemon(string state, TimeProvider time)
+    private InProcessDaemon(string state, TimeProvider time, Action<IServiceCollection>? replace)
     {
-        (State, _time) = (state, time);
+        (State, _time, _replace) = (state, time, replace);
         _running = Task.Run(() => DaemonHost.RunAsync(
             new DaemonOptions
             {
@@ -49,12 +50,18 @@ internal sealed class InProcessDaemon : IAsyncDisposable
 
     public string Log => string.Join('\n', _log.Lines);
 
+    /// <summary>Starts a daemon without waiting for it. <paramref name="replace"/> may replace its services.</summary>
+    public static InProcessDaemon Launch(
+        string state, TimeProvider? time = null, Action<IServiceCollection>? replace = null) =>
+        new(state, time ?? TimeProvider.System, replace);
+
     /// <summary>
     /// Starts a daemon on a state folder and waits until it responds. Uses the system clock by default.
     /// </summary>
-    public static async Task<InProcessDaemon> StartAsync(string state, TimeProvider? time = null)
+    public static async Task<InProcessDaemon> StartAsync(
+        string state, TimeProvider? time = null, Action<IServiceCollection>? replace = null)
     {
-        var daemon = new InProcessDaemon(state, time ?? TimeProvider.System);
+        var daemon = Launch(state, time, replace);
         await Eventually.True(
             async () => daemon._running.IsCompleted
                 || File.Exists(StateFolder.GetControlSocketPath(state))
@@ -98,6 +105,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         });
         services.AddSingleton<ITorrentEngineFactory>(new FaultyEngineFactory(Faults));
         services.AddSingleton<Func<IScrubReader>>(() => new FaultyReader(Faults));
+        _replace?.Invoke(services);
     }
 
     /// <summary>Leaves process signals to the test runner.</summary>

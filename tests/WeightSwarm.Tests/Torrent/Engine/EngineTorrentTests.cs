@@ -10,7 +10,8 @@ public sealed class EngineTorrentTests
 
     private readonly EngineTorrent _torrent = new(
         new NativeTorrent(new LibtorrentSessionHandle(0), tag: 1),
-        new ManagedTorrent(table: null!, _spec, "key", pieces: 4), _spec, TimeProvider.System);
+        new ManagedTorrent(table: null!, _spec, "key", pieces: 4), _spec, new MerkleTreeBudget(0),
+        new TorrentMemoryLimits());
 
     [Fact]
     public void Announce_DuringACheck_IsDeferredUntilItEnds()

@@ -61,7 +61,8 @@ internal sealed class OriginFallbackManager(
             await fetcher.CancelFetchAsync(replica, slice, stopping);
     }
 
-    private static bool HaveSameEntries(ImmutableArray<ModelReplicationSnapshot> now, ImmutableArray<ModelReplicationSnapshot> before) =>
+    private static bool HaveSameEntries(
+        ImmutableArray<ModelReplicationSnapshot> now, ImmutableArray<ModelReplicationSnapshot> before) =>
         now == before || !before.IsDefault && now.Length == before.Length
         && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry));
 }

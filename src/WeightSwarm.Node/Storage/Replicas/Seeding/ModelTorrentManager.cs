@@ -46,7 +46,7 @@ internal sealed partial class ModelTorrentManager(
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica.Content.Metainfo)) with
+            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica)) with
             {
                 StartsIdle = startsIdle,
                 PiecePriorities = replica.GetPriorities(),

@@ -9,13 +9,15 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// <summary>Describes a model's torrents to the engine without reading its piece hashes.</summary>
 internal static class ReplicaTorrents
 {
-    public static StoredTorrent DescribeHybrid(Metainfo metainfo) => Describe(
-        metainfo, metainfo.InfoHashV2.ToString(), ToHex(metainfo.InfoHashV1), () => metainfo.ToEngineBytes());
+    // The functions read the replica's current metadata, because its .torrent can be replaced by an equivalent one.
+    public static StoredTorrent DescribeHybrid(LocalReplica replica) => Describe(
+        replica.Content.Metainfo, replica.Entry.ModelId.ToString(), ToHex(replica.Content.Metainfo.InfoHashV1),
+        () => replica.Content.Metainfo.ToEngineBytes());
 
-    public static StoredTorrent DescribeVersion1(Metainfo metainfo)
+    public static StoredTorrent DescribeVersion1(LocalReplica replica)
     {
-        var key = ToHex(metainfo.GetVersion1InfoHash());
-        return Describe(metainfo, key, key, () => metainfo.ToVersion1Bytes());
+        var key = ToHex(replica.Content.Metainfo.GetVersion1InfoHash());
+        return Describe(replica.Content.Metainfo, key, key, () => replica.Content.Metainfo.ToVersion1Bytes());
     }
 
     /// <summary>
@@ -45,7 +47,8 @@ internal static class ReplicaTorrents
         var first = entry.GetSliceIndex(file.FirstPiece);
         for (var slice = entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1); slice >= first; slice--)
             if (replica[slice] is SliceState.Held or SliceState.Trash && replica.GetFolder(slice) == folder)
-                return Math.Min(file.Bytes, ((slice + 1L) * entry.PiecesPerSlice - file.FirstPiece) * entry.PieceLength);
+                return Math.Min(
+                    file.Bytes, ((slice + 1L) * entry.PiecesPerSlice - file.FirstPiece) * entry.PieceLength);
         return null;
     }
 

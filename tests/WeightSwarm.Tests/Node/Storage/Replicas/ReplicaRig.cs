@@ -3,6 +3,7 @@ using System.Net;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Hosting;
@@ -37,16 +38,18 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private readonly SimulatedSwarm _swarm = new();
     private readonly SimulatedTorrentEngine _engine, _seeder;
     private readonly ConcurrentQueue<string> _steps = new();
+    private readonly ConcurrentDictionary<Hash256, Entry> _others = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ServiceProvider _services;
     private readonly ReplicaLoop _loop;
     private bool _started;
 
-    /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes.</summary>
-    public ReplicaRig(long quota = 10_000_000)
+    /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes, and optionally another engine.</summary>
+    public ReplicaRig(long quota = 10_000_000, ITorrentEngineFactory? engines = null)
     {
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
-        var options = new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback };
+        var options =
+            new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback, TorrentPort = 0 };
         _services = new ServiceCollection().AddLogging()
             .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
             .AddPlatform(options).AddState(NodeSettings.Read(DaemonSettingInputs.Empty)).AddNetworking(options)
@@ -54,10 +57,11 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
-            .AddSingleton<ITorrentEngineFactory>(new RecordingEngineFactory(this))
+            .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
                 provider => new ModelCatalogueStatusLookup(
-                    provider.GetRequiredService<SwarmCoreWorkQueue>(), (_, _) => Listing))
+                    provider.GetRequiredService<SwarmCoreWorkQueue>(),
+                    (_, model) => _others.TryGetValue(model, out var entry) ? Listing with { Entry = entry } : Listing))
             .BuildServiceProvider();
         _ = ServeAsync(Get<SwarmCoreWorkQueue>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
@@ -129,6 +133,40 @@ internal sealed class ReplicaRig : IAsyncDisposable
         foreach (var slice in held) Store.Models.MarkSliceVerified(Key, slice);
         await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
     }
+
+    /// <summary>Writes and records other models, each with a sparse file large enough to deduplicate.</summary>
+    public async Task RecordManyAsync(int count)
+    {
+        for (var number = 1; number <= count; number++)
+        {
+            var bytes = new byte[2 * ScrubbedModel.Piece];
+            BitConverter.TryWriteBytes(bytes, number);
+            var (entry, manifest, metainfo) = ScrubbedModel.Describe([("a", bytes), ("b", [1])]);
+            var torrent = metainfo.ToEngineBytes();
+            var key = new LocalModelKey(
+                entry.ModelId, DonatedFolderStructure.GetModelFolder(Donation.Path, entry.ModelId));
+            _others[key.Model] = entry with { MetainfoHash = Hash256.Compute(torrent), MetainfoBytes = torrent.Length };
+            // Written directly, because the store would sync each file.
+            Write(GetContentPath(Hash256.Compute(torrent)), torrent);
+            Write(GetContentPath(manifest.Hash), manifest.ToBytes().ToArray());
+            Write(Path.Combine(key.Folder, metainfo.Name, "a"), bytes[..sizeof(int)], bytes.Length);
+            Write(Path.Combine(key.Folder, metainfo.Name, "b"), [1]);
+            Store.Models.Add(key, Donation.Id, []);
+            Store.Models.MarkSliceVerified(key, 0);
+        }
+        await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
+
+        static void Write(string path, byte[] bytes, int? length = null)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var file = File.Create(path);
+            file.Write(bytes);
+            file.SetLength(length ?? bytes.Length);
+        }
+    }
+
+    /// <summary>Returns the path of a manifest or .torrent in the state folder.</summary>
+    public string GetContentPath(Hash256 hash) => _folder.At($"state/content/{hash.ToString()[..2]}/{hash}");
 
     /// <summary>Starts the replica loop and reconciles it with the store.</summary>
     public async Task ResumeAsync()

@@ -31,9 +31,18 @@ internal static class ScrubbedModel
     /// <summary>Describes the model as fully held in <paramref name="root"/>.</summary>
     public static StoredModelSnapshot CreateHeld(string root, Guid? donation = null)
     {
-        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, Files));
-        Assert.Equal(Pieces, metainfo.Pieces);
-        var manifest = Manifest.Create(metainfo, [.. Files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
+        var content = Describe(Files);
+        Assert.Equal(Pieces, content.Metainfo.Pieces);
+        return new StoredModelSnapshot(
+            new LocalModelKey(content.Entry.ModelId, root), content, donation,
+            ModelDiskLayout.CreateUncut(content.Metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
+    }
+
+    /// <summary>Returns the metadata of a model with these files. Its entry names no stored .torrent.</summary>
+    public static ValidatedModelMetadata Describe((string Path, byte[] Content)[] files)
+    {
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, files));
+        var manifest = Manifest.Create(metainfo, [.. files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
         var layout = SliceLayout.Compute(metainfo, 4 * Piece);
         var entry = new Entry
         {
@@ -48,13 +57,11 @@ internal static class ScrubbedModel
             Pieces = metainfo.Pieces,
             PiecesPerSlice = layout.PiecesPerSlice,
             Bytes = metainfo.Bytes,
-            Files = Files.Length,
+            Files = files.Length,
             Licence = "MIT",
             SliceLeaves = layout.SliceLeaves,
         };
-        return new StoredModelSnapshot(
-            new LocalModelKey(entry.ModelId, root), new ValidatedModelMetadata(entry, manifest, metainfo), donation,
-            ModelDiskLayout.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
+        return new ValidatedModelMetadata(entry, manifest, metainfo);
     }
 
     private static byte[] Bytes(int count, int seed)

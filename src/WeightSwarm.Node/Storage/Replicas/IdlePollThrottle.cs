@@ -1,0 +1,34 @@
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Keeps the cost of polling an idle node from growing with its models. A poll visits every model, so while nothing is
+/// happening only one in several runs: every second one at 400 models, and every tenth from 2,000. A change in a
+/// donation is never delayed.
+/// </summary>
+internal sealed class IdlePollThrottle
+{
+    private const int ModelsPerPoll = 200, MaxPeriod = 10;
+
+    private ImmutableArray<DonatedFolderStatus> _donations = [];
+    private bool _isActive = true;
+    private int _skipped;
+
+    public void OnActivity() => _isActive = true;
+
+    public bool ShouldSkip(int models, Func<ImmutableArray<DonatedFolderStatus>> readDonations)
+    {
+        var period = Math.Min(models / ModelsPerPoll, MaxPeriod);
+        if (period <= 1) return false;
+        // Other programs change a volume's free space all the time. It matters at once only below the reserve.
+        ImmutableArray<DonatedFolderStatus> donations =
+        [
+            .. readDonations().Select(status => status.VolumeFreeBytes < status.Donation.ReserveBytes
+                ? status : status with { VolumeFreeBytes = 0, AvailableBytes = 0, MetadataAvailableBytes = 0 }),
+        ];
+        if (!_isActive && donations.SequenceEqual(_donations) && ++_skipped < period) return true;
+        (_donations, _isActive, _skipped) = (donations, false, 0);
+        return false;
+    }
+}

@@ -1,0 +1,64 @@
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// The files from which a torrent has been allowed to fetch since it was loaded. libtorrent keeps a Merkle tree for
+/// each of them until the torrent is unloaded. Guarded by the torrent's lock, except where noted.
+/// </summary>
+internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget, TorrentMemoryLimits limits)
+{
+    private readonly HashSet<TorrentFile> _admitted = [];
+    private readonly List<TorrentFile> _waiting = [];
+    private long _budgetedBytes;
+
+    /// <summary>A file's range of pieces, and the size of its tree.</summary>
+    private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
+
+    /// <summary>Whether any piece may have been fetched. Thread-safe.</summary>
+    public bool Any { get; private set; }
+
+    /// <summary>Whether any of the trees counts towards the budget. Thread-safe.</summary>
+    public bool UsesBudget => Interlocked.Read(ref _budgetedBytes) > 0;
+
+    /// <summary>Whether all wanted pieces are in files that are waiting for the budget.</summary>
+    public bool IsBlocked { get; private set; }
+
+    /// <summary>Admits the files with wanted pieces, and clears the priorities of those that have to wait.</summary>
+    /// <param name="priorities">One byte per piece.</param>
+    /// <param name="isFetchingIn">Whether a range of pieces, given by start and end, has a wanted one.</param>
+    public void Admit(Span<byte> priorities, Func<int, int, bool> isFetchingIn)
+    {
+        if (owner.Stored is not { } stored) return;
+        _waiting.Clear();
+        var canFetch = false;
+        for (var (index, start) = (0, 0); index < stored.FilePieces.Count; start += stored.FilePieces[index++])
+        {
+            var end = start + stored.FilePieces[index];
+            if (end == start || !isFetchingIn(start, end)) continue;
+            var file = new TorrentFile(start, end, TorrentMemoryEstimate.ForTree(stored, index));
+            if (_admitted.Contains(file) || TryAdmit(file)) Any = canFetch = true;
+            else _waiting.Add(file);
+        }
+        foreach (var file in _waiting) priorities[file.Start..file.End].Clear();
+        if (_waiting.Count == 0) budget.StopWaiting(owner);
+        IsBlocked = _waiting.Count > 0 && !canFetch;
+    }
+
+    public bool IsWaiting(int piece) => _waiting.Exists(file => piece >= file.Start && piece < file.End);
+
+    /// <summary>Returns the size of the trees that no wanted piece needs, in bytes.</summary>
+    public long MeasureStaleTrees(Func<int, int, bool> isFetchingIn) =>
+        _admitted.Sum(file => isFetchingIn(file.Start, file.End) ? 0 : file.TreeBytes);
+
+    /// <summary>Returns the trees' memory to the budget once libtorrent has dropped the torrent. Thread-safe.</summary>
+    public void Release() => budget.Release(Interlocked.Exchange(ref _budgetedBytes, 0));
+
+    private bool TryAdmit(TorrentFile file)
+    {
+        if (file.TreeBytes > limits.SmallTreeBytes)
+        {
+            if (!budget.TryTake(owner, file.TreeBytes)) return false;
+            Interlocked.Add(ref _budgetedBytes, file.TreeBytes);
+        }
+        return _admitted.Add(file);
+    }
+}

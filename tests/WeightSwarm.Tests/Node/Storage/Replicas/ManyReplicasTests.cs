@@ -1,0 +1,56 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>How the replica loop's work grows with the number of local models, measured in allocated bytes.</summary>
+[Collection(MemoryMeasured.Name)]
+public sealed class ManyReplicasTests
+{
+    private const int Few = 200, Many = 2000, Polls = 20;
+
+    [Fact]
+    public async Task TenTimesTheModels_CostTenTimesAsMuchToLoad_AndLittleMoreAtRest()
+    {
+        var (few, many) = (await MeasureAsync(Few), await MeasureAsync(Many));
+
+        Assert.InRange(many.Load, few.Load, few.Load * 12);
+        Assert.InRange(many.Idle, 1, few.Idle * 4);
+    }
+
+    [Fact]
+    public async Task IdleNodeThatSkipsPolls_NoticesAMissingDiskAtTheNextOne()
+    {
+        await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
+        await rig.RecordManyAsync(3 * Few);
+        var poller = rig.Get<ReplicaStatePoller>();
+        // The second poll is the first to find nothing left to do.
+        for (var poll = 0; poll < 2; poll++) await poller.RunAsync(default);
+
+        Directory.Move(rig.Donation.Path, rig.At("unplugged"));
+        await poller.RunAsync(default);
+
+        Assert.Empty(rig.Get<ReplicaTable>().Models);
+    }
+
+    private static async Task<(long Load, long Idle)> MeasureAsync(int models)
+    {
+        await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
+        await rig.RecordManyAsync(models);
+        var (table, poller) = (rig.Get<ReplicaTable>(), rig.Get<ReplicaStatePoller>());
+
+        var start = GC.GetTotalAllocatedBytes(precise: true);
+        await poller.ReconcileAsync(default);
+        await poller.RunAsync(default);
+        var load = GC.GetTotalAllocatedBytes(precise: true) - start;
+        Assert.Equal(models, table.Models.Values.Count(each => each is { IsSettled: true, IsDeduplicated: true }));
+
+        await poller.RunAsync(default);
+        await rig.GetStepsAsync();
+        start = GC.GetTotalAllocatedBytes(precise: true);
+        for (var poll = 0; poll < Polls; poll++) await poller.RunAsync(default);
+        return (load, GC.GetTotalAllocatedBytes(precise: true) - start);
+    }
+}

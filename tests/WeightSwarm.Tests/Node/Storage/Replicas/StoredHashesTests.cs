@@ -1,0 +1,79 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>A loaded model's piece hashes stay in the store, where they can be lost or turn out to be wrong.</summary>
+public sealed class StoredHashesTests : IAsyncDisposable
+{
+    private readonly ReplicaRig _rig = new();
+
+    private string TorrentPath => _rig.GetContentPath(_rig.Content.Entry.MetainfoHash);
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task LoadedModel_HoldsNoHashes_ButGivesTheSameOnes()
+    {
+        await _rig.HoldAsync(0, 1);
+        var (stored, full) = (_rig.Loaded.Content.Metainfo, _rig.Content.Metainfo);
+
+        Assert.False(stored.HasHashes);
+        Assert.Equal(full.GetPieceHashV2(3), stored.GetPieceHashV2(3));
+        Assert.Equal(full.ToEngineBytes(), stored.ToEngineBytes());
+        Assert.Equal(Sha1.Compute(full.ToVersion1Bytes().AsSpan(7..^1)), stored.GetVersion1InfoHash());
+    }
+
+    [Fact]
+    public async Task LostTorrent_StopsTheModelCountingAsACopy_WithoutBlamingItsFiles()
+    {
+        await _rig.RecordAsync(0, 1);
+        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
+        var torrent = await File.ReadAllBytesAsync(TorrentPath);
+        File.Delete(TorrentPath);
+
+        var verifier = SliceVerifier.Resume(
+            _rig.Loaded.GetSnapshot(_rig.Loaded.Folders[0]), 0, cursor: null, _rig.Get<Func<IScrubReader>>()(), 0);
+        Assert.Equal(PieceFault.NoHash, verifier.VerifyNextPiece().Bad!.Fault);
+        await _rig.Queue.ReportFindingAsync(verifier.Finding);
+        await _rig.TickAsync();
+
+        Assert.Empty(_rig.Get<ReplicaTable>().Models);
+        Assert.Equal(2, _rig.Store.Models.Find(_rig.Key)!.Verified.Count);
+        _rig.AssertIntact();
+        _rig.Store.Content.Put(torrent);
+        await _rig.TickUntilAsync(() => !_rig.Get<ReplicaTable>().Models.IsEmpty, "the model to be loaded again");
+        Assert.Equal(2, _rig.Loaded.Held.Count);
+    }
+
+    [Fact]
+    public void TorrentWithWrongPieceLayers_NeverYieldsAHash()
+    {
+        var torrent = _rig.Content.Metainfo.ToEngineBytes();
+        torrent[^5] ^= 1;
+        var hash = _rig.Store.Content.Put(torrent);
+        var cache = _rig.Store.Content.Metainfos;
+
+        var metainfo = cache.ReadDetached(hash)!;
+
+        Assert.Throws<PieceHashesUnavailableException>(() => metainfo.GetPieceHashV2(0));
+        Assert.Equal<Hash256>([hash], cache.TakeFailed());
+        Assert.Null(cache.ReadDetached(hash));
+    }
+
+    [Fact]
+    public async Task HasAllFiles_NeedsOnlyTheBytesOfHeldSlices()
+    {
+        await _rig.HoldAsync(0);
+        Assert.True(ReplicaTorrents.HasAllFiles(_rig.Loaded));
+
+        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.SetLength(4 * 32768 - 1);
+
+        Assert.False(ReplicaTorrents.HasAllFiles(_rig.Loaded));
+    }
+}
