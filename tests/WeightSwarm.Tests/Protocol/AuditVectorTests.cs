@@ -8,6 +8,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Tests.Core.Replication.Audits;
 
 namespace WeightSwarm.Tests.Protocol;
 
@@ -43,7 +44,7 @@ public sealed class AuditVectorTests
                 vector.GetProperty("auditors").EnumerateArray().Select(a => new NodeId(new Hash256(Vectors.Bytes(a)))),
                 schedule.GetAuditors(copy, epoch).AsEnumerable());
             Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.GetStartMs(copy, epoch, Timings.Real));
-            Assert.Equal((long)vector.Number("first_due_ms"), AuditSchedule.GetDueMs(copy, epoch, 0, Timings.Real));
+            Assert.Equal((long)vector.Number("first_due_ms"), OlderAuditor.GetDueMs(copy, epoch, rank: 0));
         }
     }
 

@@ -2,15 +2,13 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Finds the replicas that this node must audit. Scans all replicas at startup, then only those whose model has changed
-/// or whose next audit period is starting. New replicas, and those on a node that has restarted, are scheduled
-/// promptly.
+/// Finds the replicas that this node must audit. Scans all replicas when an audit window opens, and otherwise only
+/// those whose model has changed. New replicas, and those on a node that has restarted, are scheduled promptly.
 /// </summary>
 internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, AuditQueue queue)
 {
@@ -22,24 +20,26 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
 
     private const int MaxDoublings = 5;
 
+    private readonly AuditTurnPlanner _turns = new(self, tracker, queue);
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
-    private readonly SortedDictionary<NodeId, long> _started = [];
+    private readonly SortedDictionary<NodeId, (long StartedMs, bool IsAbsent)> _members = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;
     private AuditSchedule? _schedule;
     private (SwarmView View, Instant Now)? _scanned;
-    private long _version = -1, _scannedUnixMs = long.MinValue;
-    private bool _isFirst = true;
+    private long _version = -1;
+    private long? _window;
 
-    /// <summary>A model at the last scan. <c>Complete</c>: every node storing it had a known node record.</summary>
-    private sealed record ScannedModel(
-        ModelReplicationSnapshot View, bool Complete, SortedDictionary<NodeId, SliceSet> Advertised);
+    /// <summary>A model at the last scan, and those of its holders whose node record was not known then.</summary>
+    private readonly record struct ScannedModel(ModelReplicationSnapshot View, ImmutableArray<NodeId> Unknown);
 
-    /// <summary>Monotonic time at which the next audit period (epoch) starts for any replica.</summary>
+    /// <summary>Monotonic time at which the next audit window opens.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    public bool IsEpochDue(Instant now) => now.MonotonicMs >= NextMs;
+    /// <summary>Whether a window has opened since the last scan, or the wall clock was set to another.</summary>
+    public bool IsWindowDue(Timings timings, Instant now) => AuditWindows.GetWindow(now.UnixMs, timings) != _window;
 
-    public bool IsDue(SwarmView view, Instant now) => IsEpochDue(now) || view.Version != _version;
+    /// <inheritdoc cref="AuditTurnPlanner.NoteMissed"/>
+    public void NoteMissed(NodeId holder) => _turns.NoteMissed(holder);
 
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch, SwarmView view, Instant now)
     {
@@ -50,105 +50,85 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     /// <summary>The schedule for the last scanned view. Created lazily, because most scans find nothing new.</summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
+    /// <summary>Queues the audits that have become necessary. Takes constant time if nothing has changed.</summary>
     public void Run(SwarmView view, Instant now)
     {
-        var (timings, epochDue) = (view.Policy.Timings, IsEpochDue(now));
+        var timings = view.Policy.Timings;
+        var window = AuditWindows.GetWindow(now.UnixMs, timings);
+        NextMs = now.MonotonicMs + AuditWindows.GetStartMs(window + 1, timings) - now.UnixMs;
+        if (window == _window && view.Version == _version && ReferenceEquals(_nodes, view.Nodes)) return;
         (_scanned, _schedule) = ((view, now), null);
-        // The wall clock was set back, so epochs that were already scanned will start again.
-        if (now.UnixMs < _scannedUnixMs) _scannedUnixMs = long.MinValue;
+        if (view.Version != _version) ScanChangedModels(view, now);
+        if (!ReferenceEquals(_nodes, view.Nodes)) _turns.PlanReturns(view, ScanMembers(view, now), () => Schedule, now);
+        if (window != _window)
+        {
+            _turns.PlanWindow(view, () => Schedule, now);
+            ScheduleRetries(now, timings);
+        }
+        (_version, _nodes, _window) = (view.Version, view.Nodes, window);
+    }
+
+    private void ScanChangedModels(SwarmView view, Instant now)
+    {
         var models = view.Watched;
         foreach (var model in models)
         {
-            var seen = _seen.GetValueOrDefault(model.Entry.ModelId);
-            if (!ReferenceEquals(seen?.View, model) || !seen.Complete) ScanModel(view, model, seen, now);
-            else if (epochDue) ScanNewEpochs(view, model, now);
+            var isSeen = _seen.TryGetValue(model.Entry.ModelId, out var seen);
+            if (!ReferenceEquals(seen.View, model) || !seen.Unknown.IsEmpty)
+                ScanModel(view, model, isSeen ? seen : null, now);
         }
         if (_seen.Count > models.Length)
             foreach (var gone in _seen.Keys.Except(models.Select(m => m.Entry.ModelId)).ToList())
                 _seen.Remove(gone);
-        DetectRestarts(view, now);
-        if (epochDue) ScheduleRetries(now, timings);
-        if (epochDue) NextMs = now.MonotonicMs + AuditSchedule.GetNextEpochStartMs(now.UnixMs, timings) - now.UnixMs;
-        (_version, _scannedUnixMs, _isFirst) = (view.Version, now.UnixMs, false);
     }
 
     private void ScanModel(SwarmView view, ModelReplicationSnapshot model, ScannedModel? before, Instant now)
     {
-        var advertised = new SortedDictionary<NodeId, SliceSet>();
-        var complete = true;
+        ImmutableArray<NodeId> unknown = [];
         foreach (var holder in model.Holders)
         {
             if (holder.Node == self) continue;
             if (!view.Nodes.ContainsKey(holder.Node))
             {
-                complete = false;
+                unknown = unknown.Add(holder.Node);
                 continue;
             }
-            var known = before?.Advertised.GetValueOrDefault(holder.Node) ?? SliceSet.Empty;
+            var known = before is { } seen && !seen.Unknown.Contains(holder.Node)
+                ? seen.View.Holders.BinarySearch(holder.Node)?.Verified : null;
+            // Holdings that are known at the first scan are not new.
+            if (_window is null || holder.Verified.Equals(known)) continue;
             foreach (var slice in holder.Verified.Slices)
-                ScheduleReplica(
-                    new ReplicaKey(holder.Node, model.Entry.ModelId, slice), !_isFirst && !known.Contains(slice),
-                    view.Policy.Timings, now);
-            advertised.Add(holder.Node, holder.Verified);
+                if (known?.Contains(slice) != true)
+                    ScheduleNew(new ReplicaKey(holder.Node, model.Entry.ModelId, slice), view.Policy.Timings, now);
         }
-        _seen[model.Entry.ModelId] = new ScannedModel(model, complete, advertised);
+        _seen[model.Entry.ModelId] = new ScannedModel(model, unknown);
     }
 
-    private void ScanNewEpochs(SwarmView view, ModelReplicationSnapshot model, Instant now)
-    {
-        var timings = view.Policy.Timings;
-        foreach (var holder in model.Holders)
-        {
-            if (holder.Node == self) continue;
-            foreach (var slice in holder.Verified.Slices)
-            {
-                var copy = new ReplicaKey(holder.Node, model.Entry.ModelId, slice);
-                if (AuditSchedule.GetEpochAndStart(copy, now.UnixMs, timings).StartMs > _scannedUnixMs)
-                    ScheduleReplica(copy, isNew: false, timings, now);
-            }
-        }
-    }
-
-    private void ScheduleReplica(ReplicaKey copy, bool isNew, Timings timings, Instant now)
+    private void ScheduleNew(ReplicaKey copy, Timings timings, Instant now)
     {
         // This node retries a replica that it marked as failed, regardless of the schedule, until it clears.
-        var hasCredit = tracker.Get(copy).HasCredit;
-        if (isNew && !hasCredit) AddRetry(copy, now.MonotonicMs);
-        if (!hasCredit || !isNew && queue.Find(copy) is not null) return;
-        var (epoch, start) = AuditSchedule.GetEpochAndStart(copy, now.UnixMs, timings);
-        if (!isNew && tracker.Get(copy).PassedMs >= start) return;
-        var place = Schedule.GetAuditorRank(self, copy, epoch);
-        if (place < 0) return;
-        if (isNew)
+        if (!tracker.Get(copy).HasCredit) AddRetry(copy, now.MonotonicMs);
+        else if (Schedule.GetAuditorRank(self, copy, AuditSchedule.GetEpoch(copy, now.UnixMs, timings)) >= 0)
             queue.Add(new ScheduledAudit(
                 copy, AuditCause.FirstHolding, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, timings.AuditMs / 480),
                 StorageChallengeBlockSelector.MaxLeaves));
-        else queue.Add(new ScheduledAudit(copy, AuditCause.Turn, GetTurnMs(copy, epoch, place, timings, now), 1));
     }
 
-    /// <summary>
-    /// Returns the monotonic time of this node's turn to audit a replica. A turn that has already passed, as after
-    /// starting in mid-period, is rescheduled with a short jitter.
-    /// </summary>
-    private static long GetTurnMs(ReplicaKey copy, long epoch, int place, Timings timings, Instant now)
+    /// <summary>Handles restarts, and returns the nodes that have restarted or come back online.</summary>
+    private List<NodeId> ScanMembers(SwarmView view, Instant now)
     {
-        var inMs = AuditSchedule.GetDueMs(copy, epoch, place, timings) - now.UnixMs;
-        return now.MonotonicMs + (inMs >= 0 ? inMs : AuditSchedule.GetJitterMs(copy, timings.AuditMs / 6));
-    }
-
-    private void DetectRestarts(SwarmView view, Instant now)
-    {
-        if (ReferenceEquals(_nodes, view.Nodes)) return;
-        _nodes = view.Nodes;
+        List<NodeId> returned = [];
         foreach (var (id, node) in view.Nodes)
         {
-            if (id == self) continue;
-            var isKnown = _started.TryGetValue(id, out var before);
-            if (isKnown && node.StartedMs == before) continue;
+            (long StartedMs, bool IsAbsent) state = (node.StartedMs, node.AbsentSinceMs is not null);
+            var isKnown = _members.TryGetValue(id, out var before);
+            if (id == self || isKnown && state == before) continue;
+            _members[id] = state;
             // An earlier start time also means a restart: the clock was wrong at one of the two starts.
-            if (isKnown) OnHolderRestarted(view, id, now);
-            _started[id] = node.StartedMs;
+            if (isKnown && state.StartedMs != before.StartedMs) OnHolderRestarted(view, id, now);
+            if (isKnown && !state.IsAbsent) returned.Add(id);
         }
+        return returned;
     }
 
     /// <summary>
@@ -185,8 +165,8 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
         {
             var delayMs = Backoff.Compute(
                 timings.AuditMs, tracker.Get(copy).Fails - 1, timings.AuditMs << MaxDoublings);
-            if (now.UnixMs - failedMs < delayMs || queue.Find(copy) is not null) continue;
-            AddRetry(copy, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, timings.AuditMs / 12));
+            if (now.UnixMs - failedMs < delayMs || queue.Contains(copy)) continue;
+            AddRetry(copy, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, AuditWindows.GetLengthMs(0, timings)));
         }
     }
 

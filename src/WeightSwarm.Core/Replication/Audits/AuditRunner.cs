@@ -22,11 +22,11 @@ internal sealed class AuditRunner(
 
     private readonly AuditQueue _queue = new();
     private readonly SortedDictionary<ReplicaKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
-    private readonly SortedSet<NodeId> _challengedHolders = [];
+    private readonly SortedSet<ReplicaKey> _unsaved = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
     private AuditAssignmentScanner? _scanner;
     private long? _unreportedMs;
-    private long _reportedMs = long.MinValue;
+    private long _reportedMs = long.MinValue, _saveDueMs = long.MaxValue;
     private bool _republish;
 
     public AuditTracker Tracker { get; } = new();
@@ -34,9 +34,9 @@ internal sealed class AuditRunner(
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) Issued { get; private set; }
 
-    /// <summary>Time (monotonic) of the next scan or challenge.</summary>
-    public long NextDueMs => Math.Min(
-        _scanner?.NextMs ?? long.MaxValue, _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
+    /// <summary>Time (monotonic) of the next scan, challenge or saving of results.</summary>
+    public long NextDueMs => Math.Min(Math.Min(_scanner?.NextMs ?? long.MaxValue, _saveDueMs),
+        _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
     public void Restore(IEnumerable<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> saved)
     {
@@ -54,12 +54,11 @@ internal sealed class AuditRunner(
         return AuditReportCodec.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
-    /// <summary>Scans for replicas to audit if the network view has changed or an audit period has started.</summary>
+    /// <summary>Scans for replicas to audit if the network view has changed or an audit window has opened.</summary>
     public void Scan(SwarmView view, Instant now)
     {
         _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue);
-        if (!_scanner.IsDue(view, now)) return;
-        if (_scanner.IsEpochDue(now))
+        if (_scanner.IsWindowDue(view.Policy.Timings, now))
         {
             CorrectFutureTimes(view.Policy.Timings, now);
             Prune(view, now);
@@ -70,7 +69,11 @@ internal sealed class AuditRunner(
     public void Update(SwarmView view, Instant now)
     {
         while (_open.Count < MaxConcurrent && _queue.NextDueMs <= now.MonotonicMs)
-            StartChallenge(_queue.Dequeue(), view, now);
+            StartChallenge(_queue.Dequeue(now.MonotonicMs), view, now);
+        if (now.MonotonicMs < _saveDueMs) return;
+        foreach (var copy in _unsaved) outbox.Add(new CoreOutput.SaveAudits(copy, Tracker.Get(copy)));
+        _unsaved.Clear();
+        _saveDueMs = long.MaxValue;
     }
 
     /// <summary>Handles the end of a challenge. Returns whether the set of counted replicas changed.</summary>
@@ -78,12 +81,12 @@ internal sealed class AuditRunner(
     {
         if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
         _open.Remove(ended.Copy);
-        _challengedHolders.Remove(ended.Copy.Holder);
         var (audit, timings) = (open.Audit, view.Policy.Timings);
         var context = new ConditionsAtAuditEnd(
             now.UnixMs, IsAdvertised(view, ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
+        var before = Tracker.Get(ended.Copy);
         var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);
-        outbox.Add(new CoreOutput.SaveAudits(ended.Copy, Tracker.Get(ended.Copy)));
+        Save(ended.Copy, before, timings, now);
         switch (verdict)
         {
             case AuditVerdict.Passed or AuditVerdict.Cleared:
@@ -102,10 +105,15 @@ internal sealed class AuditRunner(
             case AuditVerdict.Failed:
                 AuditOtherReplicas(view, ended.Copy, now);
                 break;
+            case AuditVerdict.Inconclusive when audit.Cause == AuditCause.Turn:
+                // The next window repeats the turn. A retry before that would wake the holder's disks.
+                if (ended.Outcome == StorageChallengeOutcome.Offline) _scanner!.NoteMissed(ended.Copy.Holder);
+                break;
             case AuditVerdict.Inconclusive when context.IsAdvertised && audit.Tries + 1 < MaxTries:
                 Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
                 break;
         }
+        _queue.OnChallengeEnded(ended.Copy.Holder, timedOut: ended.Outcome == StorageChallengeOutcome.Offline);
         return verdict is AuditVerdict.Failed or AuditVerdict.Cleared;
     }
 
@@ -118,43 +126,51 @@ internal sealed class AuditRunner(
 
     private void Add(ScheduledAudit audit) => _queue.Add(audit);
 
+    /// <summary>
+    /// Saves a result at once if it involves a failure or a denial. Others are saved in batches, since losing one only
+    /// causes another audit.
+    /// </summary>
+    private void Save(ReplicaKey copy, ReplicaAuditHistory before, Timings timings, Instant now)
+    {
+        var after = Tracker.Get(copy);
+        if (!before.HasCredit || !after.HasCredit || before.DeniedMs != after.DeniedMs)
+            outbox.Add(new CoreOutput.SaveAudits(copy, after));
+        else if (_unsaved.Add(copy)) _saveDueMs = Math.Min(_saveDueMs, now.MonotonicMs + timings.AuditMs / 288);
+    }
+
     private void StartChallenge(ScheduledAudit audit, SwarmView view, Instant now)
     {
         var (copy, timings) = (audit.Copy, view.Policy.Timings);
-        if (!IsAdvertised(view, copy) || IsPassedByOthers(audit, view, now)) return;
-        if (_challengedHolders.Contains(copy.Holder))
-        {
-            Add(audit with { DueMs = now.MonotonicMs + GetGapMs(timings) });
-            return;
-        }
+        var isTurn = audit.Cause == AuditCause.Turn;
+        if (!IsAdvertised(view, copy) || isTurn && HasPassed(copy, view, now)) return;
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
-            if (audit.Tries + 1 < MaxTries * 4)
+            if (isTurn) _scanner!.NoteMissed(copy.Holder);
+            else if (audit.Tries + 1 < MaxTries * 4)
                 Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
         }
         // The sequence number is negative so that it cannot collide with that of a release.
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _open.Add(copy, (nonce, audit));
-        _challengedHolders.Add(copy.Holder);
+        // Older daemons drop challenges beyond one per two seconds, which shows as a timeout.
+        var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder) ? AuditWindows.GetTurnGapMs(timings) : GetGapMs(timings);
+        _queue.OnChallengeStarted(copy.Holder, now.MonotonicMs + gapMs);
         Issued = (Issued.Challenges + 1, Issued.Leaves + audit.Leaves);
         outbox.Add(new CoreOutput.RequestAudit(copy, nonce, audit.Leaves,
             timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
-    /// <summary>Whether another auditor has reported that the replica passed in the current audit period.</summary>
-    private bool IsPassedByOthers(ScheduledAudit audit, SwarmView view, Instant now)
+    /// <summary>Whether the replica has passed in the current round, here or by another auditor's report.</summary>
+    private bool HasPassed(ReplicaKey copy, SwarmView view, Instant now)
     {
-        if (audit.Cause != AuditCause.Turn) return false;
         var timings = view.Policy.Timings;
-        var epoch = AuditSchedule.GetEpoch(audit.Copy, now.UnixMs, timings);
-        // Reports round times down, so allow for one rounding unit before the start of the epoch.
-        var start = AuditSchedule.GetStartMs(
-            audit.Copy, epoch, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod;
-        return _scanner!.GetAuditors(audit.Copy, epoch, view, now).Any(auditor => auditor != self &&
-            AuditReportCodec.Find(records, auditor) is { } report
-            && AuditReportCodec.GetPassedMs(report, audit.Copy, timings) >= start);
+        var since = AuditTurnPlanner.GetSufficientPassMs(copy.Holder, now.UnixMs, timings);
+        return Tracker.Get(copy).PassedMs >= since
+            || _scanner!.GetAuditors(copy, AuditTurnPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
+                auditor => auditor != self && AuditReportCodec.Find(records, auditor) is { } report
+                    && AuditReportCodec.GetPassedMs(report, copy, timings) >= since);
     }
 
     /// <summary>
@@ -185,11 +201,12 @@ internal sealed class AuditRunner(
     private void Prune(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
-        foreach (var (copy, audits) in Tracker.Copies.ToList())
+        var oldestMs = now.UnixMs - Math.Max(timings.LostMs, 4 * timings.AuditMs);
+        var unused = Tracker.Copies.Where(copy => !IsAdvertised(view, copy.Key)
+            && Math.Max(copy.Value.PassedMs, Math.Max(copy.Value.FailedMs, copy.Value.RestartMs)) < oldestMs);
+        foreach (var (copy, _) in unused.ToList())
         {
-            var last = Math.Max(audits.PassedMs, Math.Max(audits.FailedMs, audits.RestartMs));
-            if (now.UnixMs - last <= Math.Max(timings.LostMs, 4 * timings.AuditMs) || IsAdvertised(view, copy))
-                continue;
+            _unsaved.Remove(copy);
             Tracker.Forget(copy);
             outbox.Add(new CoreOutput.SaveAudits(copy, null));
         }
@@ -211,10 +228,11 @@ internal sealed class AuditRunner(
 
     /// <summary>
     /// Returns the monotonic time at which the next audit report is due: soon after the first unreported passed audit,
-    /// but at most four times per audit period.
+    /// but at most four times per audit period. It waits a while for pending turns, so that one report covers a window.
     /// </summary>
     public long GetReportDueMs(Timings timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue
         : Math.Max(
-            since + timings.AuditMs / 60, _reportedMs == long.MinValue ? since : _reportedMs + timings.AuditMs / 4);
+            since + timings.AuditMs / (_queue.HasTurns ? 6 : 60),
+            _reportedMs == long.MinValue ? since : _reportedMs + timings.AuditMs / 4);
 }

@@ -9,14 +9,12 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Computes who audits whom, and when. Nodes with the same view get the same schedule without communicating. <para> An
-/// epoch is one audit period on the wall clock; epochs start at six different offsets to spread the load. A replica's
-/// auditors for an epoch are chosen by rendezvous hashing of ("aud", model slice, audited node, epoch). Of the sixteen
-/// lowest-scoring nodes, the first three are taken that share no failure domain with each other or the audited node.
-/// New, untrusted nodes are excluded, or anyone could create keys to audit their own replicas. </para> <para> The first
-/// auditor's turn is in the first third of the epoch, and the others follow at intervals of a third. An auditor skips
-/// its turn if the replica has passed an earlier one's audit, so a replica is audited once per period while its first
-/// auditor is running. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
+/// Computes who audits whom. Nodes with the same view get the same result without communicating. <para> An epoch is one
+/// audit period on the wall clock; epochs start at six different offsets. A replica's auditors for an epoch are chosen
+/// by rendezvous hashing of ("aud", model slice, audited node, epoch). Of the sixteen lowest-scoring nodes, the first
+/// three are taken that share no failure domain with each other or the audited node. New, untrusted nodes are excluded,
+/// or anyone could create keys to audit their own replicas. <see cref="AuditTurnPlanner"/> decides when they take their
+/// turns. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 internal sealed class AuditSchedule
 {
@@ -39,39 +37,9 @@ internal sealed class AuditSchedule
     public static long GetStartMs(ReplicaKey copy, long epoch, Timings timings) =>
         epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
-    /// <summary>
-    /// Returns a replica's epoch (audit period) number at a time, and its start in Unix milliseconds.
-    /// </summary>
-    internal static (long Epoch, long StartMs) GetEpochAndStart(ReplicaKey copy, long unixMs, Timings timings)
-    {
-        var offset = GetOffsetMs(HashReplica(copy), timings);
-        var epoch = (unixMs - offset) / timings.AuditMs;
-        return (epoch, epoch * timings.AuditMs + offset);
-    }
-
-    /// <summary>
-    /// Returns when an auditor is due to audit a replica, in Unix milliseconds. <paramref name="place"/> is the
-    /// auditor's rank, 0 to 2.
-    /// </summary>
-    public static long GetDueMs(ReplicaKey copy, long epoch, int place, Timings timings) =>
-        GetStartMs(copy, epoch, timings) + GetJitterMs(copy, timings.AuditMs / PerCopy) +
-        place * timings.AuditMs / PerCopy;
-
     /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that differs between replicas.</summary>
     public static long GetJitterMs(ReplicaKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
-
-    /// <summary>Returns the next time, in Unix milliseconds, at which any replica's audit period starts.</summary>
-    public static long GetNextEpochStartMs(long unixMs, Timings timings)
-    {
-        var next = long.MaxValue;
-        for (var i = 0; i < EpochOffsets; i++)
-        {
-            var offset = i * timings.AuditMs / EpochOffsets;
-            next = Math.Min(next, ((unixMs - offset) / timings.AuditMs + 1) * timings.AuditMs + offset);
-        }
-        return next;
-    }
 
     /// <summary>Returns a replica's auditors in turn order; fewer than three if failure domains are too few.</summary>
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch)

@@ -10,8 +10,8 @@ namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
 /// Runs this node's timed challenges. Each node that stores a model slice challenges every other such node once per
-/// <see cref="Timings.TimedChallengeMs"/>, at an offset derived from the two nodes and the slice. Challenges run one at
-/// a time and only while both nodes are online; a missed one waits for the next period.
+/// <see cref="Timings.TimedChallengeMs"/>, in an audit window derived from the two nodes and the slice. Challenges run
+/// one at a time and only while both nodes are online; a missed one waits for the next period.
 /// </summary>
 internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
 {
@@ -100,9 +100,20 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         var hash = SplitMix64.Mix(
             RendezvousHashing.Draw(RendezvousHashing.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
             RendezvousHashing.ComputeNodeDigest(copy.Holder)));
-        var offset = (long)Math.BigMul(hash, (ulong)timings.TimedChallengeMs, out _);
+        var offset = MoveIntoWindow((long)Math.BigMul(hash, (ulong)timings.TimedChallengeMs, out _), timings);
         var start = from - from % timings.TimedChallengeMs + offset;
         return start >= from ? start : start + timings.TimedChallengeMs;
+    }
+
+    /// <summary>
+    /// Moves a time into the last audit window that opened before it. The first sixth of the window is left out, so
+    /// that audits have usually woken the prover's disk and its answer is not late.
+    /// </summary>
+    private static long MoveIntoWindow(long ms, Timings timings)
+    {
+        var startMs = AuditWindows.GetStartMs(AuditWindows.GetWindow(ms, timings), timings);
+        var lengthMs = AuditWindows.GetLengthMs(0, timings);
+        return startMs + lengthMs / 6 + (ms - startMs) % (lengthMs - lengthMs / 6);
     }
 
     private bool CanChallenge(SwarmView view, ReplicaKey copy) =>

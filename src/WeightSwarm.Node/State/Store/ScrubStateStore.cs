@@ -26,8 +26,15 @@ internal sealed class ScrubStateStore
 
     private readonly Database _database;
     private readonly TimeProvider _time;
+    private long _urgentRequests;
 
     internal ScrubStateStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+
+    /// <summary>
+    /// Number of re-reads requested and faults recorded since the store was opened. Lets the scrub notice them without
+    /// querying the database.
+    /// </summary>
+    public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
 
     /// <summary>Lists every verified model slice with the time it was last scrubbed.</summary>
     public IReadOnlyList<SliceScrubTime> ListReadTimes() => _database.Read(session => session.Query(
@@ -109,8 +116,9 @@ internal sealed class ScrubStateStore
     public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (nowMs - GetRereadMs(donation, model) >= minIntervalMs)
-            _database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
+        if (nowMs - GetRereadMs(donation, model) < minIntervalMs) return;
+        _database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
+        Interlocked.Increment(ref _urgentRequests);
     }
 
     /// <summary>Returns the Unix time in milliseconds of the last <see cref="RequestReread"/>; 0 if none.</summary>
@@ -137,9 +145,13 @@ internal sealed class ScrubStateStore
     public long CountSuspect() =>
         _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
-    public void AddFault(DiskFault fault) => _database.Write(
-        "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
-        ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));
+    public void AddFault(DiskFault fault)
+    {
+        _database.Write(
+            "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
+            ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));
+        Interlocked.Increment(ref _urgentRequests);
+    }
 
     /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
     public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => _database.Write(session =>

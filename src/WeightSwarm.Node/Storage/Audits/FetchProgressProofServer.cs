@@ -26,7 +26,7 @@ internal sealed partial class FetchProgressProofServer(
 
     protected override FetchProgressChallenge? Parse(Challenge message) => FetchProgressChallenge.Read(message);
 
-    protected override bool TryAdmit(NodeId peer) => _budget.TryTake(peer);
+    protected override bool TryAdmit(FetchProgressChallenge challenge, NodeId peer) => _budget.TryTake(peer);
 
     protected override void OnRejected(FetchProgressChallenge challenge, NodeId peer) =>
         LogBusy(peer.ShortId, challenge.Slice);

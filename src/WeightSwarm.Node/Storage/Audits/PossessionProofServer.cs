@@ -20,7 +20,8 @@ internal sealed partial class PossessionProofServer(
 
     protected override PossessionChallenge? Parse(Challenge message) => PossessionChallenge.Read(message);
 
-    protected override bool TryAdmit(NodeId peer) => _budget.TryTake(peer);
+    protected override bool TryAdmit(PossessionChallenge challenge, NodeId peer) =>
+        _budget.TryTake(peer, challenge.Leaves);
 
     protected override void OnRejected(PossessionChallenge challenge, NodeId peer) =>
         LogBusy(peer.ShortId, challenge.Slice);

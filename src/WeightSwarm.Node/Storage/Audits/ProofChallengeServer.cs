@@ -22,7 +22,7 @@ internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, Backgrou
     public void Serve(Challenge message, NodeId peer, Action<Frame> send)
     {
         if (Parse(message) is not { } challenge) return;
-        if (!TryAdmit(peer) || !_queue.Writer.TryWrite(new QueuedChallenge(challenge, peer, send)))
+        if (!TryAdmit(challenge, peer) || !_queue.Writer.TryWrite(new QueuedChallenge(challenge, peer, send)))
             OnRejected(challenge, peer);
     }
 
@@ -30,7 +30,7 @@ internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, Backgrou
     protected abstract TChallenge? Parse(Challenge message);
 
     /// <summary>Charges one challenge to the peer's budget. Returns false if the budget is used up.</summary>
-    protected virtual bool TryAdmit(NodeId peer) => true;
+    protected virtual bool TryAdmit(TChallenge challenge, NodeId peer) => true;
 
     /// <summary>Called when a challenge is dropped because the peer's budget is used up or the queue is full.</summary>
     protected abstract void OnRejected(TChallenge challenge, NodeId peer);

@@ -2,13 +2,14 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
 /// Rate-limits timed audit challenges, each of which reads and hashes up to 64 MiB. Per peer: a burst of eight, then
-/// one every 90 minutes (1 GiB a day). In total: a burst of 32, then one every five minutes (19 GB a day). Thread-safe.
+/// one every 90 minutes (1 GiB a day). In total: a burst of 96, then one every five minutes (19 GB a day). Thread-safe.
 /// </summary>
 internal sealed class TimedAuditRateLimiter(TimeProvider time)
 {
     public const int Burst = 8;
 
-    public const int TotalBurst = 32;
+    /// <summary>The allowance of eight hours, because challenges arrive in three audit windows a day.</summary>
+    public const int TotalBurst = 96;
 
     private const int MaxPeers = 4096;
     private static readonly TimeSpan _refill = TimeSpan.FromMinutes(90), _totalRefill = TimeSpan.FromMinutes(5);

@@ -43,7 +43,8 @@ internal sealed partial class TimedStorageChallengeSender(
         try
         {
             // Hash only after the answer, or two nodes on one machine would compete for the disk.
-            var expected = TimedChallengeHasher.Compute(replica, challenge, layout, runs, cancellation);
+            var expected = answer.State == V1.AnswerState.Held
+                ? TimedChallengeHasher.Compute(replica, challenge, layout, runs, cancellation) : default;
             var isLate = elapsed.TotalMilliseconds > TimedHashAnswer.GetTimeLimitMs(
                 TimedChallengeSpanSelector.CountBytes(layout, runs));
             if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)

@@ -5,13 +5,22 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <summary>Uses file sizes alone to find stored pieces that have gone: one stat per file, no reads.</summary>
 internal static class FileSizeCheck
 {
+    /// <summary>
+    /// Largest number of files that are checked every minute. So few inodes stay in the kernel's cache, whereas more
+    /// might have to be read from a sleeping disk.
+    /// </summary>
+    public const int MaxFrequentFiles = 1_000;
+
+    /// <summary>Returns the number of files that a check of the model examines.</summary>
+    public static int CountFiles(StoredModelSnapshot model) => model.Files.All.Count(file => IsHeld(model, file));
+
     /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
     public static IReadOnlyList<SliceVerificationResult> FindAbsent(StoredModelSnapshot model, IScrubReader reader)
     {
         var entry = model.Content.Entry;
         return
         [
-            .. model.Files.All.Where(file => file.Pieces > 0)
+            .. model.Files.All.Where(file => IsHeld(model, file))
                 .SelectMany(file => FindAbsent(model, file, reader))
                 .GroupBy(bad => entry.GetSliceIndex(bad.Piece))
                 .Select(slice => new SliceVerificationResult(model.Key, slice.Key, [.. slice], IsComplete: false)
@@ -21,22 +30,28 @@ internal static class FileSizeCheck
         ];
     }
 
+    private static bool IsHeld(StoredModelSnapshot model, ModelDiskFile file) =>
+        ListHeldSlices(model, file).Any();
+
+    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, ModelDiskFile file)
+    {
+        if (file.Pieces == 0) return [];
+        var first = model.Content.Entry.GetSliceIndex(file.FirstPiece);
+        var last = model.Content.Entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1);
+        return Enumerable.Range(first, last - first + 1).Where(model.Held.Contains);
+    }
+
     private static IEnumerable<BadPiece> FindAbsent(StoredModelSnapshot model, ModelDiskFile file, IScrubReader reader)
     {
         var (entry, pieceLength) = (model.Content.Entry, model.Content.Metainfo.PieceLength);
-        var first = entry.GetSliceIndex(file.FirstPiece);
-        var last = entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1);
-        if (!Enumerable.Range(first, last - first + 1).Any(model.Held.Contains)) yield break;
         var path = Path.Combine(model.Root, file.Path);
         if (ProbeFile(reader, path, model.InPlace) is not var (fault, bytes, description)) yield break;
-        for (var piece = 0; piece < file.Pieces; piece++)
-        {
-            var number = file.FirstPiece + piece;
-            if (!model.Held.Contains(entry.GetSliceIndex(number))) continue;
-            if (bytes >= Math.Min(file.Bytes, (piece + 1) * pieceLength)) continue;
-            yield return new BadPiece(
-                number, fault, file.Path, FormattableString.Invariant($"{path} {description} (piece {number})"));
-        }
+        if (bytes >= file.Bytes) yield break;
+        var (firstAbsent, end) = (file.FirstPiece + (int)(bytes / pieceLength), file.FirstPiece + file.Pieces);
+        foreach (var (first, count) in ListHeldSlices(model, file).Select(entry.GetPieceRange))
+            for (var piece = Math.Max(first, firstAbsent); piece < Math.Min(first + count, end); piece++)
+                yield return new BadPiece(
+                    piece, fault, file.Path, FormattableString.Invariant($"{path} {description} (piece {piece})"));
     }
 
     private static (PieceFault Fault, long Bytes, string What)? ProbeFile(

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -10,13 +11,13 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
-/// Periodically re-reads all held data on schedule, one piece at a time, and reports corruption. One piece is read
-/// at a time, and volumes take turns. Routine reads have idle priority; urgent ones do not, or a busy machine would
-/// keep a withdrawn slice out of service.
+/// Re-reads all held data on schedule and reports corruption. The day's share is read in one run, which starts with
+/// this node's round of audits. One piece is read at a time, and volumes take turns. Routine reads have idle priority;
+/// urgent ones do not, or a busy machine would keep a withdrawn slice out of service.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
-    DiskReadSpeedTracker speed,
+    DiskReadSpeedTracker speed, NodeKey key,
     ScrubStateStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock,
     BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
     : BackgroundLoop(failure)
@@ -25,7 +26,11 @@ internal sealed partial class ScrubLoop(
 
     private readonly IScrubReader _reader = readers();
     private readonly Dictionary<string, VolumeScrubState> _lanes = [];
-    private long? _surveyedMs;
+    private readonly Dictionary<string, string> _volumes = [];
+    private Dictionary<LocalModelKey, StoredModelSnapshot> _surveyed = [];
+    private long? _surveyedMs, _runMs;
+    private long _urgentRequests;
+    private int _files;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -59,77 +64,118 @@ internal sealed partial class ScrubLoop(
             await SurveyAsync(urgent, timings);
             _surveyedMs = surveyed = clock.Now.MonotonicMs;
         }
-        var lane = _lanes.Values.Where(l => TryStartReading(l, timings)).MinBy(l => l.NotBeforeMs);
+        var lane = _lanes.Values.Where(TryStartReading).MinBy(l => l.NotBeforeMs);
         var wait = Math.Min(lane?.NotBeforeMs ?? long.MaxValue, surveyed + timings.PlanMs) - clock.Now.MonotonicMs;
         if (wait > 0) await WaitAsync(wait, stopping);
         else if (lane is not null) await ReadNextPieceAsync(lane.DueMs == 0 ? urgent : thread, lane, timings);
     }
 
     /// <summary>
-    /// Refreshes the list of slices to scrub. Missing and truncated files are reported immediately, since that needs no
-    /// reads.
+    /// Refreshes the list of slices to read, and reports missing and truncated files. While nothing changes between two
+    /// daily runs, this uses neither the database nor, beyond <see cref="FileSizeCheck.MaxFrequentFiles"/>, the files.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, Timings timings)
     {
+        var runMs = AuditWindows.GetRoundStartMs(key.Id, clock.Now.UnixMs, timings);
+        var (isNewRun, requests) = (runMs != _runMs, store.UrgentRequests);
         var models = await thread.RunAsync(ListAvailableModels);
-        var absent = await thread.RunAsync(
-            () => models.SelectMany(m => FileSizeCheck.FindAbsent(m.Model, _reader)).ToList());
+        var hasChanged = models.Count != _surveyed.Count || !models.All(m => IsUnchanged(m.Model));
+        if (hasChanged) _files = models.Sum(m => FileSizeCheck.CountFiles(m.Model));
+        var checksAll = isNewRun || _files <= FileSizeCheck.MaxFrequentFiles;
+        var hasAbsent = await ReportAbsentAsync(
+            thread, [.. models.Select(m => m.Model).Where(model => checksAll || !_surveyed.ContainsKey(model.Key))]);
+        if (!isNewRun && !hasChanged && !hasAbsent && requests == _urgentRequests && _surveyedMs is not null
+            && _lanes.Count == 0) return;
+        if (hasAbsent) models = await thread.RunAsync(ListAvailableModels);
+        if (isNewRun) _volumes.Clear();
+        (_runMs, _urgentRequests) = (runMs, requests);
+        _surveyed = models.ToDictionary(m => m.Model.Key, m => m.Model);
+        RebuildLanes(await thread.RunAsync(() => models.ConvertAll(m => (m.Model, m.Folder, GetVolume(m.Folder)))),
+            runMs, timings);
+    }
+
+    private bool IsUnchanged(StoredModelSnapshot model) => _surveyed.TryGetValue(model.Key, out var before)
+        && before.Held.Equals(model.Held) && before.Suspect.Equals(model.Suspect) && before.Repairs == model.Repairs;
+
+    private async Task<bool> ReportAbsentAsync(DiskReaderThread thread, List<StoredModelSnapshot> models)
+    {
+        var absent = await thread.RunAsync(() => models.SelectMany(m => FileSizeCheck.FindAbsent(m, _reader)).ToList());
         foreach (var finding in absent)
         {
             LogBad(finding.Slice, finding.Bad[0].Detail);
             await held.ReportFindingAsync(finding);
         }
-        if (absent.Count > 0) models = await thread.RunAsync(ListAvailableModels);
-        RebuildLanes(models, timings);
+        return absent.Count > 0;
     }
 
-    private List<(StoredModelSnapshot Model, string Folder, string Volume)> ListAvailableModels()
+    private List<(StoredModelSnapshot Model, string Folder)> ListAvailableModels()
     {
         var donations = ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
-        var models = new List<(StoredModelSnapshot, string, string)>();
+        var models = new List<(StoredModelSnapshot, string)>();
         foreach (var model in held.List())
         {
             var folder = model.Root;
-            if (model.Donation is { } id && !donations.TryGetValue(id, out folder)) continue;
-            models.Add((model, folder!, LinuxFiles.Stat(folder!, followLinks: true, out _)?.Device.ToString(
-                CultureInfo.InvariantCulture) ?? folder!));
+            if (model.Donation is not { } id || donations.TryGetValue(id, out folder)) models.Add((model, folder));
         }
         return models;
     }
 
-    private void RebuildLanes(List<(StoredModelSnapshot Model, string Folder, string Volume)> models, Timings timings)
+    /// <summary>Identifies a folder's volume. Cached until the next run, so that idle disks are left alone.</summary>
+    private string GetVolume(string folder) => _volumes.TryGetValue(folder, out var volume) ? volume
+        : _volumes[folder] = LinuxFiles.Stat(folder, followLinks: true, out _)?.Device.ToString(
+            CultureInfo.InvariantCulture) ?? folder;
+
+    private void RebuildLanes(
+        List<(StoredModelSnapshot Model, string Folder, string Volume)> models, long runMs, Timings timings)
     {
-        foreach (var lane in _lanes.Values) lane.Clear();
+        foreach (var lane in _lanes.Values) lane.StartListing();
         var reads = progress.GetReadTimes().ToDictionary(read => (read.Key, read.Slice));
-        var suspect = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
+        var now = clock.Now.UnixMs;
+        var suspect = store.GetFaultsSince(now - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
             .Select(fault => fault.Folder).ToHashSet(StringComparer.Ordinal);
-        foreach (var (model, folder, volume) in models)
+        foreach (var (_, folder, volume) in models)
         {
             if (!_lanes.TryGetValue(volume, out var lane)) _lanes[volume] = lane = new VolumeScrubState();
             lane.IsSuspect |= suspect.Contains(folder);
-            var rereadMs = store.GetRereadMs(model.Donation, model.Key.Model);
-            foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
-                lane.Add(model, slice, reads.GetValueOrDefault((model.Key, slice)), rereadMs);
+        }
+        foreach (var (model, _, volume) in models)
+        {
+            var lane = _lanes[volume];
+            foreach (var item in ListItems(model, reads))
+                lane.Add(model, item, ScrubSchedule.GetDueMsIfReady(item, timings.ScrubMs, runMs, now, lane.IsSuspect));
         }
         foreach (var (volume, lane) in _lanes.ToList())
-            if (!lane.Prune())
-                _lanes.Remove(volume);
+        {
+            lane.EndListing();
+            if (lane.IsIdle) _lanes.Remove(volume);
+        }
+    }
+
+    /// <summary>Lists a model's slices. Suspect ones, and those for which a re-read is pending, are urgent.</summary>
+    private IEnumerable<ScrubItem> ListItems(
+        StoredModelSnapshot model, Dictionary<(LocalModelKey, int), SliceScrubTime> reads)
+    {
+        var rereadMs = store.GetRereadMs(model.Donation, model.Key.Model);
+        foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
+        {
+            var read = reads.GetValueOrDefault((model.Key, slice));
+            var item = new ScrubItem(
+                model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0, read?.ReadMs);
+            yield return model.Suspect.Contains(slice) || item.LastMs < rereadMs ? item with { ReadMs = 0 } : item;
+        }
     }
 
     /// <summary>
     /// Starts reading the volume's next due slice if no read is in progress. Returns whether there is something to
     /// read.
     /// </summary>
-    private bool TryStartReading(VolumeScrubState lane, Timings timings)
+    private bool TryStartReading(VolumeScrubState lane)
     {
         if (lane.Reading is not null) return true;
-        var now = clock.Now.UnixMs;
-        if (ScrubSchedule.FindFirstDue(lane.Items, timings.ScrubMs, now, lane.IsSuspect) is not var (item, due)
-            || due > now)
-            return false;
+        if (lane.TakeNext() is not var (model, item, due)) return false;
         var cursor = item.ReadMs == 0 ? null : progress.GetCursor(item.Key, item.Slice);
-        lane.Reading = SliceVerifier.Resume(lane.Models[(item.Key, item.Slice)], item.Slice, cursor, _reader, now);
+        lane.Reading = SliceVerifier.Resume(model, item.Slice, cursor, _reader, clock.Now.UnixMs);
         lane.DueMs = due;
         return true;
     }
@@ -147,9 +193,8 @@ internal sealed partial class ScrubLoop(
         var started = clock.Now;
         var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
         var ended = clock.Now;
-        // Withdrawn slices are not rate-limited; only the pause after each read applies.
-        var rate = isUrgent
-            ? long.MaxValue : ScrubSchedule.GetRate(lane.Bytes, timings.ScrubMs, isLate || lane.IsSuspect);
+        var rate = lane.IsSuspect && !isUrgent
+            ? ScrubSchedule.GetSuspectRate(lane.Bytes, timings.ScrubMs) : long.MaxValue;
         // Round reads up to one millisecond, so that many fast ones cannot exceed a fifth of the disk's time.
         var busy = Math.Max(1, ended.Since(started));
         lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.GetPauseMs(bytes, busy, rate);
@@ -171,11 +216,7 @@ internal sealed partial class ScrubLoop(
         lane.Reading = null;
         var finding = reading.Finding;
         progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
-        if (finding.Bad.IsEmpty && !reading.Model.Suspect.Contains(reading.Slice))
-        {
-            lane.MarkIntact(reading);
-            return;
-        }
+        if (finding.Bad.IsEmpty && !reading.Model.Suspect.Contains(reading.Slice)) return;
         await held.ReportFindingAsync(finding);
         _surveyedMs = null;
         // The slice is due again at once, and the shortage needs time to pass.

@@ -1,14 +1,15 @@
-using WeightSwarm.Node.State.Store;
-
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>The scrub state of one volume: its slices, the current read, and when the next read may start.</summary>
+/// <summary>
+/// The scrub state of one volume: the slices to read now, the current read, and when the next read may start.
+/// </summary>
 internal sealed class VolumeScrubState
 {
-    public Dictionary<(LocalModelKey Key, int Slice), StoredModelSnapshot> Models { get; } = [];
-    public List<ScrubItem> Items { get; } = [];
+    private PriorityQueue<(StoredModelSnapshot Model, ScrubItem Item), long> _ready = new();
+    private bool _keepsReading;
 
-    public long Bytes => Items.Sum(item => item.Bytes);
+    /// <summary>The size of all slices on the volume, whether due or not.</summary>
+    public long Bytes { get; private set; }
 
     public bool IsSuspect { get; set; }
 
@@ -20,39 +21,33 @@ internal sealed class VolumeScrubState
     /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
     public long NotBeforeMs { get; set; }
 
-    /// <summary>
-    /// Adds a slice. It is urgent if it is suspect or was last read before <paramref name="rereadMs"/>.
-    /// </summary>
-    public void Add(StoredModelSnapshot model, int slice, SliceScrubTime? read, long rereadMs)
+    /// <summary>Whether there is nothing to read, and nothing can become ready before the next daily run.</summary>
+    public bool IsIdle => Reading is null && _ready.Count == 0 && !IsSuspect;
+
+    /// <summary>Starts a new listing of the volume's slices, which <see cref="EndListing"/> completes.</summary>
+    public void StartListing() => (_ready, _keepsReading, Bytes, IsSuspect) = (new(), false, 0, false);
+
+    /// <summary>Adds a slice. <paramref name="dueMs"/> is null unless it is to be read now.</summary>
+    public void Add(StoredModelSnapshot model, ScrubItem item, long? dueMs)
     {
-        Models[(model.Key, slice)] = model;
-        var item = new ScrubItem(
-            model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0, read?.ReadMs);
-        Items.Add(model.Suspect.Contains(slice) || item.LastMs < rereadMs ? item with { ReadMs = 0 } : item);
+        Bytes += item.Bytes;
+        if (Reading is { } at && at.Slice == item.Slice && at.Model.Key == model.Key)
+        {
+            // A slice that has become suspect during the read is read again from its beginning.
+            _keepsReading = !model.Suspect.Contains(at.Slice) || at.Model.Suspect.Contains(at.Slice)
+                || !at.Finding.Bad.IsEmpty;
+            if (_keepsReading) return;
+        }
+        if (dueMs is { } due) _ready.Enqueue((model, item), due);
     }
 
-    /// <summary>
-    /// Abandons the current read if its slice is gone or is now suspected to be corrupt. Returns false if the volume
-    /// has nothing to scrub.
-    /// </summary>
-    public bool Prune()
+    /// <summary>Abandons the current read if its slice is gone or is now suspected to be corrupt.</summary>
+    public void EndListing()
     {
-        if (Reading is { } at && (!Models.TryGetValue((at.Model.Key, at.Slice), out var now)
-            || now.Suspect.Contains(at.Slice) && !at.Model.Suspect.Contains(at.Slice) && at.Finding.Bad.IsEmpty))
-            Reading = null;
-        return Items.Count > 0;
+        if (!_keepsReading) Reading = null;
     }
 
-    public void MarkIntact(SliceVerifier reading)
-    {
-        var at = Items.FindIndex(item => item.Key == reading.Model.Key && item.Slice == reading.Slice);
-        if (at >= 0) Items[at] = Items[at] with { ReadMs = reading.StartedMs };
-    }
-
-    public void Clear()
-    {
-        Models.Clear();
-        Items.Clear();
-        IsSuspect = false;
-    }
+    /// <summary>Removes and returns the slice that was due first; null if none is left.</summary>
+    public (StoredModelSnapshot Model, ScrubItem Item, long DueMs)? TakeNext() =>
+        _ready.TryDequeue(out var next, out var dueMs) ? (next.Model, next.Item, dueMs) : null;
 }

@@ -89,10 +89,9 @@ public sealed class AuditScheduleTests
     }
 
     [Fact]
-    public void GetDueMs_RanksAreAThirdOfAnEpochApart()
+    public void Epochs_StartAtSixOffsets()
     {
         var offsets = new SortedSet<long>();
-        var jitters = new SortedSet<long>();
         for (var slice = 0; slice < 256; slice++)
         {
             var copy = Copy(2, slice);
@@ -100,29 +99,7 @@ public sealed class AuditScheduleTests
             var start = AuditSchedule.GetStartMs(copy, epoch, _timings);
             Assert.InRange(SwarmFixture.Now.UnixMs, start, start + _timings.AuditMs - 1);
             offsets.Add(start % _timings.AuditMs);
-            var due = AuditSchedule.GetDueMs(copy, epoch, 0, _timings);
-            jitters.Add((due - start) * 24 / _timings.AuditMs);
-            Assert.InRange(due, start, start + _timings.AuditMs / 3 - 1);
-            Assert.Equal(due + _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 1, _timings));
-            Assert.Equal(due + 2 * _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 2, _timings));
         }
-        // Audits are spread over the day: epochs start at six offsets, and first audits span the first third.
         Assert.Equal(6, offsets.Count);
-        Assert.Equal([0, 1, 2, 3, 4, 5, 6, 7], jitters);
-    }
-
-    [Fact]
-    public void GetNextEpochStartMs_ReturnsTheFirstEpochChange()
-    {
-        var next = AuditSchedule.GetNextEpochStartMs(SwarmFixture.Now.UnixMs, _timings);
-        Assert.InRange(next, SwarmFixture.Now.UnixMs + 1, SwarmFixture.Now.UnixMs + _timings.AuditMs / 6);
-        var started = 0;
-        for (var slice = 0; slice < 64; slice++)
-        {
-            var before = AuditSchedule.GetEpoch(Copy(2, slice), SwarmFixture.Now.UnixMs, _timings);
-            Assert.Equal(before, AuditSchedule.GetEpoch(Copy(2, slice), next - 1, _timings));
-            started += (int)(AuditSchedule.GetEpoch(Copy(2, slice), next, _timings) - before);
-        }
-        Assert.InRange(started, 1, 63);
     }
 }

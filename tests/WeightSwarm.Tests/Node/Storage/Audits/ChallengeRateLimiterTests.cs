@@ -25,6 +25,17 @@ public sealed class ChallengeRateLimiterTests
     }
 
     [Fact]
+    public void TryTake_SingleLeaves_CountAQuarter()
+    {
+        var budget = new ChallengeRateLimiter(_time);
+        int TakeAll() => Enumerable.Range(0, 1_000).Count(_ => budget.TryTake(CreatePeerId(1), leaves: 1));
+        Assert.Equal(4 * ChallengeRateLimiter.Burst, TakeAll());
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(budget.TryTake(CreatePeerId(1), leaves: 2));
+        Assert.Equal(2, TakeAll());
+    }
+
+    [Fact]
     public void TryTake_AfterLongPause_AllowsOnlyOneBurst()
     {
         var budget = new ChallengeRateLimiter(_time);

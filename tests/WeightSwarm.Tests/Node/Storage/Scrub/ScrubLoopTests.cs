@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -19,8 +20,8 @@ public sealed class ScrubLoopTests : IDisposable
     private const int BusyMs = 3;
 
     private static readonly TimeSpan _deadline = TimeSpan.FromMinutes(5);
-    private static readonly Timings _timings = Timings.Real with { PlanMs = 6 * Hour };
 
+    private readonly NodeKey _key = NodeKey.Generate();
     private readonly TempFolder _state = new();
     private readonly TempFolder _disk = new();
     private readonly JumpingTime _time = new(Start);
@@ -29,6 +30,7 @@ public sealed class ScrubLoopTests : IDisposable
     private readonly FakeLoad _load = new();
     private readonly List<(string Path, long Offset, long AtMs)> _reads = [];
     private readonly FaultyReader _reader = new(new UncachedDiskReader());
+    private Timings _timings = Timings.Real with { PlanMs = 6 * Hour };
     private NodeStore _store;
     private DonationLedger _ledger;
 
@@ -48,6 +50,7 @@ public sealed class ScrubLoopTests : IDisposable
     public void Dispose()
     {
         _store.Dispose();
+        _key.Dispose();
         _state.Dispose();
         _disk.Dispose();
     }
@@ -69,6 +72,71 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.All(_reads.Zip(_reads.Skip(1)), next =>
             Assert.True(next.Second.AtMs - next.First.AtMs >= 5 * BusyMs, $"{next.First} then {next.Second}"));
         Assert.Empty(_holder.Findings);
+    }
+
+    [Fact]
+    public async Task RoutineReads_StartWithTheNodesRound()
+    {
+        _timings = Timings.Real with { PlanMs = Hour };
+        for (var n = 0; n < 12; n++) AddHeldModel($"m{n}");
+        await RunAsync(31 * Day);
+        Assert.True(_reads.Count >= 12 * ScrubbedModel.Pieces, $"{_reads.Count} reads");
+        Assert.All(_reads, read => Assert.InRange(read.AtMs - GetRoundStartMs(read.AtMs), 0, Hour + 60 * Second));
+    }
+
+    [Fact]
+    public async Task ClockSetBack_ReadsEverythingOnce()
+    {
+        AddHeldModel("m");
+        _store.Scrubs.Save([(_holder.Models[0].Key, 0, 2 * Start), (_holder.Models[0].Key, 1, 2 * Start)], []);
+        await RunAsync(20 * Day);
+        Assert.Equal(ScrubbedModel.Pieces, _reads.Count);
+        Assert.InRange(_reads[^1].AtMs - Start, 0, Hour);
+    }
+
+    [Fact]
+    public async Task Reread_RequestedBetweenRuns_StartsAtOnce()
+    {
+        StartJustAfterARun();
+        var requestMs = _time.UnixMs + Hour;
+        _holder.OnList = () =>
+        {
+            if (_time.UnixMs >= requestMs) _store.Scrubs.RequestReread(null, _holder.Models[0].Key.Model, Day);
+        };
+        await RunAsync(2 * Hour);
+        Assert.Equal(ScrubbedModel.Pieces, _reads.Count);
+        Assert.InRange(_reads[^1].AtMs - requestMs, 0, 3 * _timings.PlanMs);
+    }
+
+    [Fact]
+    public async Task BetweenRuns_FewFilesAreCheckedEveryMinute_AndTheDatabaseIsLeftAlone()
+    {
+        StartJustAfterARun();
+        var closeMs = _time.UnixMs + _timings.PlanMs;
+        // Any use of a closed store stops the loop.
+        _holder.OnList = () =>
+        {
+            if (_time.UnixMs >= closeMs) _store.Dispose();
+        };
+        await RunAsync(Hour);
+        Assert.InRange(_reader.Stats, 60 * ScrubbedModel.Files.Length, 61 * ScrubbedModel.Files.Length);
+    }
+
+    [Fact]
+    public async Task ManyFiles_AreCheckedAtTheStart_AndThenOnceADay()
+    {
+        StartJustAfterARun();
+        var (model, second) = (_holder.Models[0], SliceSet.Create([1]));
+        for (var n = 0; n < FileSizeCheck.MaxFrequentFiles / ScrubbedModel.Files.Length; n++)
+        {
+            _holder.Models.Add(model with { Key = model.Key with { Folder = _disk.At($"m{n}") }, Held = second });
+            _store.Models.Add(_holder.Models[^1].Key, null, []);
+            _store.Models.MarkSliceVerified(_holder.Models[^1].Key, 1);
+        }
+        _store.Scrubs.Save([.. _holder.Models.Select(m => (m.Key, 1, _time.UnixMs))], []);
+        _timings = Timings.Real with { PlanMs = Hour };
+        await RunAsync(30 * Hour);
+        Assert.Equal(2 * _holder.Models.Count * ScrubbedModel.Files.Length, _reader.Stats);
     }
 
     [Fact]
@@ -105,7 +173,7 @@ public sealed class ScrubLoopTests : IDisposable
         _load.IsBusy = true;
         var items = _store.Scrubs.ListReadTimes()
             .Select(r => new ScrubItem(r.Key, r.Slice, ScrubbedModel.Piece, r.VerifiedMs, r.ReadMs)).ToList();
-        var due = ScrubSchedule.FindFirstDue(items, _timings.ScrubMs, Start, suspect: false)!.Value.DueMs;
+        var due = items.Min(item => ScrubSchedule.GetDueMs(item, _timings.ScrubMs, Start, suspect: false));
         _time.StopWhen = () => _reads.Count > 0;
         await RunAsync(34 * Day);
         Assert.InRange(_reads[0].AtMs - due, 30 * Hour, 37 * Hour);
@@ -164,6 +232,17 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.False(_holder.Findings[0].IsComplete);
     }
 
+    private long GetRoundStartMs(long unixMs) => AuditWindows.GetRoundStartMs(_key.Id, unixMs, _timings);
+
+    /// <summary>Switches to production timings and adds a model that has just been scrubbed.</summary>
+    private void StartJustAfterARun()
+    {
+        _timings = Timings.Real;
+        _time.Advance(GetRoundStartMs(Start) + Day + Hour - Start);
+        AddHeldModel("m");
+        _store.Scrubs.Save([(_holder.Models[0].Key, 0, _time.UnixMs), (_holder.Models[0].Key, 1, _time.UnixMs)], []);
+    }
+
     private DonationLedger CreateLedger() =>
         new(_store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, _volumes, _time);
 
@@ -198,7 +277,7 @@ public sealed class ScrubLoopTests : IDisposable
         var failure = new BackgroundFailureHandler(new NoLifetime(), NullLogger<BackgroundFailureHandler>.Instance);
         using var loop = new ScrubLoop(
             _holder, () => _reader, _load, new ScrubProgressTracker(_store.Scrubs, _time), new DiskReadSpeedTracker(),
-            _store.Scrubs, _ledger,
+            _key, _store.Scrubs, _ledger,
             _ => Task.FromResult<Timings?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
         await loop.StartAsync(CancellationToken.None);
         await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure.Reason}");
@@ -213,8 +292,13 @@ public sealed class ScrubLoopTests : IDisposable
         public List<int> ReadsBefore { get; } = [];
         public Func<int> Reads { get; set; } = () => 0;
         public Action<SliceVerificationResult>? OnFinding { get; set; }
+        public Action? OnList { get; set; }
 
-        public IReadOnlyList<StoredModelSnapshot> List() => [.. Models];
+        public IReadOnlyList<StoredModelSnapshot> List()
+        {
+            OnList?.Invoke();
+            return [.. Models];
+        }
 
         public Task ReportFindingAsync(SliceVerificationResult finding)
         {

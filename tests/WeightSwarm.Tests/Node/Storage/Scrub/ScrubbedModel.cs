@@ -78,7 +78,13 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
 
     public List<(string Path, long Offset)> Reads { get; } = [];
 
-    public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks) => inner.Stat(path, followLinks);
+    public int Stats { get; private set; }
+
+    public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks)
+    {
+        Stats++;
+        return inner.Stat(path, followLinks);
+    }
 
     public IScrubFile Open(string path, bool followLinks) =>
         new FaultyFile(this, path, inner.Open(path, followLinks));

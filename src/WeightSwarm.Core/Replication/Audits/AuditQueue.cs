@@ -1,0 +1,107 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>
+/// This node's pending audits, one per replica. Each holder gets one challenge at a time, and its routine turns wait
+/// for any other audit that is due. A backlog costs nothing while it waits. Times are monotonic.
+/// </summary>
+internal sealed class AuditQueue
+{
+    private static readonly Comparer<ScheduledAudit> _byDueTime =
+        Comparer<ScheduledAudit>.Create((a, b) => (a.DueMs, a.Copy).CompareTo((b.DueMs, b.Copy)));
+
+    private readonly SortedDictionary<ReplicaKey, ScheduledAudit> _byCopy = [];
+    private readonly SortedDictionary<NodeId, HolderAudits> _holders = [];
+    private readonly SortedSet<(long ReadyMs, NodeId Holder)> _ready = [];
+    private int _turns;
+
+    private sealed class HolderAudits
+    {
+        public SortedSet<ScheduledAudit> Turns { get; } = new(_byDueTime);
+        public SortedSet<ScheduledAudit> Others { get; } = new(_byDueTime);
+        public long NotBeforeMs { get; set; } = long.MinValue;
+        public long ReadyMs { get; set; } = long.MaxValue;
+        public bool IsChallenged { get; set; }
+        public bool HasTimedOut { get; set; }
+
+        public SortedSet<ScheduledAudit> GetSet(ScheduledAudit audit) =>
+            audit.Cause == AuditCause.Turn ? Turns : Others;
+    }
+
+    /// <summary>Earliest time at which an audit can start, or <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextDueMs { get; private set; } = long.MaxValue;
+
+    /// <summary>Whether any routine turn is pending.</summary>
+    public bool HasTurns => _turns > 0;
+
+    public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
+
+    /// <summary>Whether a challenge to a holder has timed out since it last had no pending audits.</summary>
+    public bool HasTimedOut(NodeId holder) => _holders.GetValueOrDefault(holder)?.HasTimedOut ?? false;
+
+    /// <summary>Queues an audit, unless the replica has one whose reason has equal or higher priority.</summary>
+    public void Add(ScheduledAudit audit)
+    {
+        var audits = GetOrAdd(audit.Copy.Holder);
+        if (_byCopy.TryGetValue(audit.Copy, out var other))
+        {
+            if (other.Cause >= audit.Cause) return;
+            Remove(audits, other);
+        }
+        _byCopy.Add(audit.Copy, audit);
+        audits.GetSet(audit).Add(audit);
+        if (audit.Cause == AuditCause.Turn) _turns++;
+        Reorder(audit.Copy.Holder, audits);
+    }
+
+    /// <summary>Removes and returns the next audit. <see cref="NextDueMs"/> must have been reached.</summary>
+    public ScheduledAudit Dequeue(long nowMs)
+    {
+        var holder = _ready.Min.Holder;
+        var audits = _holders[holder];
+        var audit = audits.Others.Min is { } other && other.DueMs <= nowMs ? other : audits.Turns.Min!;
+        Remove(audits, audit);
+        Reorder(holder, audits);
+        return audit;
+    }
+
+    /// <summary>Holds back a holder's audits until its challenge has ended and the given time has come.</summary>
+    public void OnChallengeStarted(NodeId holder, long notBeforeMs)
+    {
+        var audits = GetOrAdd(holder);
+        (audits.IsChallenged, audits.NotBeforeMs) = (true, notBeforeMs);
+        Reorder(holder, audits);
+    }
+
+    public void OnChallengeEnded(NodeId holder, bool timedOut)
+    {
+        var audits = GetOrAdd(holder);
+        audits.IsChallenged = false;
+        audits.HasTimedOut |= timedOut;
+        Reorder(holder, audits);
+    }
+
+    private HolderAudits GetOrAdd(NodeId holder) =>
+        _holders.TryGetValue(holder, out var audits) ? audits : _holders[holder] = new HolderAudits();
+
+    private void Remove(HolderAudits audits, ScheduledAudit audit)
+    {
+        _byCopy.Remove(audit.Copy);
+        audits.GetSet(audit).Remove(audit);
+        if (audit.Cause == AuditCause.Turn) _turns--;
+    }
+
+    private void Reorder(NodeId holder, HolderAudits audits)
+    {
+        var dueMs = Math.Min(audits.Turns.Min?.DueMs ?? long.MaxValue, audits.Others.Min?.DueMs ?? long.MaxValue);
+        var readyMs = audits.IsChallenged ? long.MaxValue : Math.Max(dueMs, audits.NotBeforeMs);
+        if (dueMs == long.MaxValue && !audits.IsChallenged) _holders.Remove(holder);
+        if (readyMs == audits.ReadyMs) return;
+        _ready.Remove((audits.ReadyMs, holder));
+        if (readyMs != long.MaxValue) _ready.Add((readyMs, holder));
+        audits.ReadyMs = readyMs;
+        NextDueMs = _ready.Count == 0 ? long.MaxValue : _ready.Min.ReadyMs;
+    }
+}

@@ -1,0 +1,136 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>
+/// Queues this node's routine audits (turns) when a window opens; see <see cref="AuditWindows"/>. The auditors of a
+/// holder's round are those of the epoch in which it starts. The auditor of rank k takes its turn in the round's window
+/// k, or in a later one if the replica has still not passed. A holder that missed a window is audited when it returns.
+/// </summary>
+internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQueue queue)
+{
+    /// <summary>
+    /// Largest network in which an auditor makes up for a missed window at once. In a larger one, other auditors are
+    /// likely to step in, and so many nodes start each day that the holders' disks would never sleep.
+    /// </summary>
+    private const int MaxNodesToCatchUp = 8;
+
+    private readonly SortedSet<NodeId> _missed = [];
+
+    /// <summary>
+    /// The turns to queue for one holder: those up to <c>MaxRank</c>, spread over <c>LengthMs</c> from the monotonic
+    /// time <c>FromMs</c> plus <c>StepMs</c> per rank.
+    /// </summary>
+    private readonly record struct HolderPlan(int MaxRank, long FromMs, long LengthMs, long StepMs);
+
+    /// <summary>Returns the epoch whose auditors are responsible for a replica's current round.</summary>
+    public static long GetEpoch(ReplicaKey copy, long unixMs, Timings timings) =>
+        AuditSchedule.GetEpoch(copy, AuditWindows.GetRoundStartMs(copy.Holder, unixMs, timings), timings);
+
+    /// <summary>
+    /// Returns the time from which a passed audit makes a turn unnecessary, in Unix milliseconds. This is the start of
+    /// the round, less the unit by which reports round times down. A pass that is almost a period old never counts, or
+    /// a holder that is only online just before its round starts would be audited every second period.
+    /// </summary>
+    public static long GetSufficientPassMs(NodeId holder, long unixMs, Timings timings) => Math.Max(
+        AuditWindows.GetRoundStartMs(holder, unixMs, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod,
+        unixMs - timings.AuditMs * 11 / 12);
+
+    /// <summary>Notes that a holder was offline for a turn in the current window.</summary>
+    public void NoteMissed(NodeId holder) => _missed.Add(holder);
+
+    /// <summary>Queues the turns of the last window that opened. Call once per window.</summary>
+    public void PlanWindow(SwarmView view, Func<AuditSchedule> getSchedule, Instant now)
+    {
+        _missed.Clear();
+        var plans = new SortedDictionary<NodeId, HolderPlan>();
+        foreach (var (holder, lengthMs) in GetWindowLengths(view))
+            if (view.Nodes[holder].AbsentSinceMs is not null) _missed.Add(holder);
+            else if (PlanHolder(view, holder, lengthMs, now) is { } plan) plans.Add(holder, plan);
+        QueueTurns(view, plans, getSchedule, now);
+    }
+
+    /// <summary>Queues the turns for those of the holders, now back online, that missed the last window.</summary>
+    public void PlanReturns(SwarmView view, List<NodeId> returned, Func<AuditSchedule> getSchedule, Instant now)
+    {
+        var missed = returned.FindAll(_missed.Remove);
+        if (missed.Count == 0) return;
+        var (lengths, plans) = (GetWindowLengths(view), new SortedDictionary<NodeId, HolderPlan>());
+        foreach (var holder in missed)
+            if (lengths.TryGetValue(holder, out var lengthMs))
+                plans.Add(holder, PlanCatchUp(lengthMs, view.Policy.Timings, now));
+        QueueTurns(view, plans, getSchedule, now);
+    }
+
+    private static HolderPlan? PlanHolder(SwarmView view, NodeId holder, long lengthMs, Instant now)
+    {
+        var timings = view.Policy.Timings;
+        var window = AuditWindows.GetWindow(now.UnixMs, timings);
+        var startMs = AuditWindows.GetStartMs(window, timings);
+        // The margin covers a timer that fires late.
+        if (now.UnixMs - startMs < lengthMs + timings.AuditTimeoutMs)
+            return new HolderPlan(
+                AuditWindows.GetPlaceInRound(holder, window), now.MonotonicMs + startMs - now.UnixMs, lengthMs, 0);
+        return view.Nodes.Count <= MaxNodesToCatchUp || view.Nodes[holder].StartedMs > startMs
+            ? PlanCatchUp(lengthMs, timings, now) : null;
+    }
+
+    /// <summary>
+    /// Plans turns outside a window. The backup auditors follow within hours, because the two nodes may never be online
+    /// together in a later window. The first waits until a holder that has just started has loaded its replicas.
+    /// </summary>
+    private static HolderPlan PlanCatchUp(long lengthMs, Timings timings, Instant now) =>
+        new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
+
+    /// <summary>Returns the window length of every other known node that holds anything, in milliseconds.</summary>
+    private SortedDictionary<NodeId, long> GetWindowLengths(SwarmView view)
+    {
+        var slices = new SortedDictionary<NodeId, long>();
+        foreach (var model in view.Watched)
+            foreach (var holder in model.Holders)
+                slices[holder.Node] = slices.GetValueOrDefault(holder.Node) + holder.Verified.Count;
+        var lengths = new SortedDictionary<NodeId, long>();
+        foreach (var (holder, count) in slices)
+        {
+            if (holder == self || !view.Nodes.TryGetValue(holder, out var node)) continue;
+            // In a sharded network, this node sees only some of a holder's slices.
+            var unseen = view.WatchesAll ? 0 : node.DonatedBytes / view.Policy.SliceBytes;
+            lengths.Add(holder, AuditWindows.GetLengthMs(Math.Max(count, unseen), view.Policy.Timings));
+        }
+        return lengths;
+    }
+
+    private void QueueTurns(
+        SwarmView view, SortedDictionary<NodeId, HolderPlan> plans, Func<AuditSchedule> getSchedule, Instant now)
+    {
+        foreach (var model in view.Watched)
+            foreach (var holder in model.Holders)
+                if (plans.TryGetValue(holder.Node, out var plan))
+                    QueueTurns(model.Entry.ModelId, holder, plan, getSchedule(), view.Policy.Timings, now);
+    }
+
+    private void QueueTurns(
+        Hash256 model, ModelSlicesOnNode holder, HolderPlan plan, AuditSchedule schedule, Timings timings, Instant now)
+    {
+        // An auditor takes a model's slices together, so that both nodes load its metadata only once.
+        var hash = RendezvousHashing.Draw(
+            RendezvousHashing.ComputeOrderDigest(self.Hash, model), RendezvousHashing.ComputeNodeDigest(holder.Node));
+        var dueMs = plan.FromMs + (long)Math.BigMul(hash, (ulong)plan.LengthMs, out _);
+        var sufficientMs = GetSufficientPassMs(holder.Node, now.UnixMs, timings);
+        foreach (var slice in holder.Verified.Slices)
+        {
+            var copy = new ReplicaKey(holder.Node, model, slice);
+            // A failed replica is retried on a schedule of its own.
+            if (tracker.Get(copy) is var history && (!history.HasCredit || history.PassedMs >= sufficientMs)) continue;
+            var rank = schedule.GetAuditorRank(self, copy, GetEpoch(copy, now.UnixMs, timings));
+            if (rank >= 0 && rank <= plan.MaxRank)
+                queue.Add(new ScheduledAudit(copy, AuditCause.Turn, dueMs + rank * plan.StepMs, 1));
+        }
+    }
+}
