@@ -15,6 +15,9 @@ namespace WeightSwarm.Core.Replication.Audits;
 internal sealed class AuditRunner(
     NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
+    /// <summary>Number of replica histories above which those that hold only an outdated pass are deleted.</summary>
+    internal const int MaxHistories = 50_000;
+
     private const int MaxConcurrent = 16, MaxTries = 3;
     private const int BurstLeaves = StorageChallengeBlockSelector.MaxLeaves,
         BurstChallenges = AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves;
@@ -197,14 +200,19 @@ internal sealed class AuditRunner(
             outbox.Add(new CoreOutput.SaveAudits(copy, Tracker.Get(copy)));
     }
 
-    /// <summary>Deletes the history of replicas that are no longer advertised and have long been inactive.</summary>
+    /// <summary>
+    /// Deletes the history of replicas that are no longer advertised and have long been inactive. Auditors change every
+    /// epoch, so without <see cref="MaxHistories"/> a node would end up with a history of every replica in the network.
+    /// </summary>
     private void Prune(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
         var oldestMs = now.UnixMs - Math.Max(timings.LostMs, 4 * timings.AuditMs);
-        var unused = Tracker.Copies.Where(copy => !IsAdvertised(view, copy.Key)
-            && Math.Max(copy.Value.PassedMs, Math.Max(copy.Value.FailedMs, copy.Value.RestartMs)) < oldestMs);
-        foreach (var (copy, _) in unused.ToList())
+        var outdatedMs = Tracker.Copies.Count > MaxHistories ? now.UnixMs - AuditReportCodec.GetFreshMs(timings) : 0;
+        bool IsUnused(ReplicaKey copy, ReplicaAuditHistory audits) => audits.RestartMs < oldestMs
+            && (audits is { HasCredit: true, DeniedMs: 0 } && audits.PassedMs < outdatedMs
+                || Math.Max(audits.PassedMs, audits.FailedMs) < oldestMs && !IsAdvertised(view, copy));
+        foreach (var (copy, _) in Tracker.Copies.Where(copy => IsUnused(copy.Key, copy.Value)).ToList())
         {
             _unsaved.Remove(copy);
             Tracker.Forget(copy);
