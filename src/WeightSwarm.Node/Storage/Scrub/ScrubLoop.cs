@@ -220,7 +220,7 @@ internal sealed partial class ScrubLoop(
         await held.ReportFindingAsync(finding);
         _surveyedMs = null;
         // The slice is due again at once, and the shortage needs time to pass.
-        if (finding.Bad.Any(bad => bad.Fault == PieceFault.TooManyOpenFiles))
+        if (finding.Bad.Any(bad => bad.IsInconclusive))
             lane.NotBeforeMs = clock.Now.MonotonicMs + PauseMs;
     }
 
