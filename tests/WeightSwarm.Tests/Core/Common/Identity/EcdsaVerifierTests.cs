@@ -24,6 +24,22 @@ public sealed class EcdsaVerifierTests
     }
 
     [Fact]
+    public void Verify_MoreKeysThanItKeeps_FromManyThreads_NeverUsesTheWrongKey()
+    {
+        var signed = Enumerable.Range(0, 100).Select(_ =>
+        {
+            using var key = new EcdsaKey();
+            return (key.PublicKey, Signature: key.Sign("data"u8));
+        }).ToList();
+        Parallel.For(0, 3 * signed.Count, round =>
+        {
+            var (own, other) = (signed[round % signed.Count], signed[(round + 1) % signed.Count]);
+            Assert.True(_verifier.Verify(own.PublicKey, "data"u8, own.Signature));
+            Assert.False(_verifier.Verify(other.PublicKey, "data"u8, own.Signature));
+        });
+    }
+
+    [Fact]
     public void Verify_KeyOnAnotherCurve_ReturnsFalse()
     {
         using var key = new EcdsaKey(ECCurve.NamedCurves.brainpoolP256r1);
