@@ -19,31 +19,39 @@ public sealed record OriginCheckTask(
 /// </summary>
 public sealed class OriginCheckScheduler
 {
-    // Monotonic times, by model.
-    private readonly SortedDictionary<Hash256, long> _notBeforeMs = [], _reportedMs = [];
+    private readonly SortedDictionary<Hash256, Watch> _watches = [];
+
+    /// <summary>The schedule of one held model, and what is too slow to derive from its entry at every call.</summary>
+    private sealed class Watch(Hash256 score)
+    {
+        /// <summary>This node's rank among the model's holders; see <see cref="DownloadOriginVerdict"/>.</summary>
+        public Hash256 Score => score;
+        /// <summary>Whether the model has an origin, with the entry and policy from which that was derived.</summary>
+        public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
+        /// <summary>The earliest time (monotonic) of the next check; null for no limit.</summary>
+        public long? NotBeforeMs { get; set; }
+        /// <summary>When (monotonic) this run last published a report; null if it has not.</summary>
+        public long? ReportedMs { get; set; }
+    }
 
     /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
     public OriginCheckTask? TakeNextTask(SwarmView view, Instant now)
     {
-        var (task, firstMs) = ((OriginCheckTask?)null, now.MonotonicMs + 1);
+        var (first, firstMs, isCheck) = ((ModelReplicationSnapshot?)null, now.MonotonicMs + 1, false);
         foreach (var model in view.Watched)
         {
-            var id = model.Entry.ModelId;
-            if (!IsWatcher(view, model) || DownloadOriginLocation.FromEntry(model.Entry, view.Policy) is not { } place)
-            {
-                _notBeforeMs.Remove(id);
-                _reportedMs.Remove(id);
-                continue;
-            }
-            var own = model.Origin.Watchers.FirstOrDefault(watcher => watcher.Node == view.Self)?.Finding;
-            var checkMs = GetCheckDueMs(view, model, own, now);
-            var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(id, view.Policy.Timings));
-            if (dueMs < firstMs) (task, firstMs) = (new(model, place, own, checkMs <= now.MonotonicMs), dueMs);
+            if (FindWatch(view, model) is not { } watch) continue;
+            var own = FindOwnResult(view, model);
+            var checkMs = GetCheckDueMs(view, model, watch, own, now);
+            var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(watch, view.Policy.Timings));
+            if (dueMs < firstMs) (first, firstMs, isCheck) = (model, dueMs, checkMs <= now.MonotonicMs);
         }
-        if (task is null) return null;
-        _reportedMs[task.Model.Entry.ModelId] = now.MonotonicMs;
-        if (task.IsCheck) _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
-        return task;
+        if (first is null) return null;
+        var taken = _watches[first.Entry.ModelId];
+        taken.ReportedMs = now.MonotonicMs;
+        if (isCheck) taken.NotBeforeMs = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
+        return new OriginCheckTask(
+            first, DownloadOriginLocation.FromEntry(first.Entry, view.Policy)!, FindOwnResult(view, first), isCheck);
     }
 
     /// <summary>
@@ -56,7 +64,8 @@ public sealed class OriginCheckScheduler
         // An unreachable origin does not override an earlier finding such as a deletion.
         if (state == DownloadOriginState.Unknown || state == DownloadOriginState.Unreachable && task.Own?.State > state)
         {
-            _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + GetRetryDelayMs(timings);
+            if (_watches.TryGetValue(task.Model.Entry.ModelId, out var watch))
+                watch.NotBeforeMs = now.MonotonicMs + GetRetryDelayMs(timings);
             return task.Own;
         }
         var before = task.Own?.State == state ? task.Own : task.Model.Origin.Verdict;
@@ -64,28 +73,55 @@ public sealed class OriginCheckScheduler
         return new DownloadOriginCheckResult(state, detail, sinceMs, now.UnixMs);
     }
 
-    private static bool IsWatcher(SwarmView view, ModelReplicationSnapshot model)
+    /// <summary>Returns a model's schedule; null, after resetting it, if this node does not check the model.</summary>
+    private Watch? FindWatch(SwarmView view, ModelReplicationSnapshot model)
     {
-        if (!model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty)) return false;
-        var (id, watchers) = (model.Entry.ModelId, model.Origin.Watchers);
-        return watchers.Length < DownloadOriginVerdict.MaxWatchers
-            || DownloadOriginVerdict.ComputeScore(id, view.Self)
-                .CompareTo(DownloadOriginVerdict.ComputeScore(id, watchers[^1].Node)) <= 0;
+        var (entry, watchers) = (model.Entry, model.Origin.Watchers);
+        if (!IsHeld(view, model))
+        {
+            _watches.Remove(entry.ModelId);
+            return null;
+        }
+        if (!_watches.TryGetValue(entry.ModelId, out var watch))
+            _watches[entry.ModelId] = watch = new Watch(DownloadOriginVerdict.ComputeScore(entry.ModelId, view.Self));
+        if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))
+            watch.Origin = (entry, view.Policy, DownloadOriginLocation.FromEntry(entry, view.Policy) is not null);
+        if (watch.Origin.Exists && (watchers.Length < DownloadOriginVerdict.MaxWatchers
+            || FindOwnResult(view, model) is not null
+            || watch.Score.CompareTo(DownloadOriginVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
+            return watch;
+        watch.NotBeforeMs = watch.ReportedMs = null;
+        return null;
     }
 
-    private long GetCheckDueMs(
-        SwarmView view, ModelReplicationSnapshot model, DownloadOriginCheckResult? own, Instant now)
+    private static bool IsHeld(SwarmView view, ModelReplicationSnapshot model)
+    {
+        foreach (var holder in model.Holders)
+            if (holder.Node == view.Self)
+                return !holder.Verified.IsEmpty;
+        return false;
+    }
+
+    private static DownloadOriginCheckResult? FindOwnResult(SwarmView view, ModelReplicationSnapshot model)
+    {
+        foreach (var watcher in model.Origin.Watchers)
+            if (watcher.Node == view.Self)
+                return watcher.Finding;
+        return null;
+    }
+
+    private static long GetCheckDueMs(
+        SwarmView view, ModelReplicationSnapshot model, Watch watch, DownloadOriginCheckResult? own, Instant now)
     {
         var (id, timings) = (model.Entry.ModelId, view.Policy.Timings);
-        var score = DownloadOriginVerdict.ComputeScore(id, view.Self);
-        var random = new SplitMix64(score.Prefix ^ (ulong)(own?.CheckedMs ?? 0));
+        if (own is null && watch.NotBeforeMs is { } turnMs) return turnMs;
+        var random = new SplitMix64(watch.Score.Prefix ^ (ulong)(own?.CheckedMs ?? 0));
         if (own is null)
         {
-            if (_notBeforeMs.TryGetValue(id, out var turnMs)) return turnMs;
             var place = model.Holders.Count(
-                holder => DownloadOriginVerdict.ComputeScore(id, holder.Node).CompareTo(score) < 0);
-            return _notBeforeMs[id] = now.MonotonicMs + place * timings.OriginStepMs +
-                random.NextBelow(timings.OriginStepMs);
+                holder => DownloadOriginVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
+            watch.NotBeforeMs = now.MonotonicMs + place * timings.OriginStepMs + random.NextBelow(timings.OriginStepMs);
+            return watch.NotBeforeMs.Value;
         }
         var isContradicted = model.Origin.Watchers.Any(
             other => other.Finding.State != own.State && other.Finding.SinceMs > own.CheckedMs);
@@ -93,12 +129,12 @@ public sealed class OriginCheckScheduler
             : own.State == DownloadOriginState.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
         // Jitter by a seventh either way, so that models added together are not always checked together.
         var dueUnixMs = own.CheckedMs + periodMs * 6 / 7 + random.NextBelow(periodMs * 2 / 7);
-        return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, _notBeforeMs.GetValueOrDefault(id, long.MinValue));
+        return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, watch.NotBeforeMs ?? long.MinValue);
     }
 
     // The view does not show the remaining lease of an earlier run's report, so republish it now.
-    private long GetReportDueMs(Hash256 model, Timings timings) =>
-        _reportedMs.TryGetValue(model, out var atMs) ? atMs + timings.LeaseTtlMs / 2 : long.MinValue;
+    private static long GetReportDueMs(Watch watch, Timings timings) =>
+        watch.ReportedMs + timings.LeaseTtlMs / 2 ?? long.MinValue;
 
     private static long GetRetryDelayMs(Timings timings) => timings.OriginCheckMs / 7;
 }
