@@ -160,28 +160,9 @@ internal static class ShowCommand
                 $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
         text.Fact("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
         text.Line();
-        var files = new Table(">SIZE", "?SHA-256", "FILE");
-        foreach (var file in reply.Files)
-            files.Add(
-                ByteSize.FormatCompact(file.Bytes), DisplayFormatter.OrDash(DisplayFormatter.Abbreviate(file.Sha256)),
-                file.Path);
-        text.Table(files);
+        ModelContentsReport.WriteFiles(text, reply.Files);
         text.Line();
-        if (unlisted.Length == 0) WriteHolders(text, reply);
+        if (unlisted.Length == 0) ModelContentsReport.WriteHolders(text, reply.Holders);
         else text.Line(UncataloguedModelMessages.FormatWarning(model));
-    }
-
-    private static void WriteHolders(TextOutput text, ShowReply reply)
-    {
-        var table = new Table("KEPT BY", ">PARTS", "?>CHECKED", "?COUNTS", "LAST SEEN");
-        foreach (var holder in reply.Holders)
-        {
-            table.Add(
-                $"{DisplayFormatter.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
-                TableCell.FromNumber(holder.Slices), TableCell.FromNumber(holder.SlicesVerified), holder.Counted
-                    ? "yes" : "no",
-                holder.Online ? "online" : $"{DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
-        }
-        text.Table(table);
     }
 }

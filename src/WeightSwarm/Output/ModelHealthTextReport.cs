@@ -13,46 +13,86 @@ internal sealed class ModelHealthTextReport
     private const double MaxSafeLoss = 0.05;
     private const int MaxOriginsShown = 5;
 
+    // Limits on a terminal: the rows of the table, and the lines of each list below it.
+    private const int MaxRows = 20, MaxNotes = 5;
+
+    private static readonly string[] _worstFirst =
+        ["lost", "critical", "endangered", UnreachableHolderFormatter.Risk, "thin", "not safe", "safe"];
+
     private readonly HealthReply _reply;
     private readonly TimeProvider _clock;
     private readonly ModelNameFormatter _names;
+    private readonly ILookup<string, string> _fullCommits;
 
     public ModelHealthTextReport(HealthReply reply, TimeProvider clock)
     {
         (_reply, _clock) = (reply, clock);
         _names = new ModelNameFormatter(reply.Models.Select(model => (model.Name, model.Revision)));
+        _fullCommits = reply.Models.Where(model => model.Extent == "commit")
+            .ToLookup(model => model.Name, model => model.Revision);
     }
 
-    /// <summary>Writes the summary, one row per model, and remarks on the models that are not safe.</summary>
+    /// <summary>
+    /// Writes the summary, one row per model, and remarks on the models that are not safe. A terminal gets the worst
+    /// models first and, without <c>--wide</c>, only the start of each long list.
+    /// </summary>
     public void Write(TextOutput text)
     {
         var now = _clock.GetUtcNow();
         if (_reply.CutOff)
             text.Sentence(
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
+        List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(_reply.Models) : _reply.Models];
         text.Line(Summarise());
+        if (text.IsTerminal && models.Count > MaxRows && GetRisk(models[0]) != "safe")
+            text.Sentence(
+                $"By risk: {string.Join(", ", models.CountBy(GetRisk).Select(risk => $"{risk.Value} {risk.Key}"))}.");
         if (_reply.ModelsUnlisted > 0) text.Sentence(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
-        if (_reply.Models.Count > 0)
-        {
-            text.Line();
-            text.Table(BuildTable(text.IsWide, text.IsTerminal && _reply.Models.All(model => model.HasWhole)));
-        }
-        var remarks = _reply.Models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
+        if (models.Count > 0) WriteTable(text, models);
+        var remarks = models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
-        foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
+        WriteNotes(text, remarks, "remark", remark => text.Sentence($"{FormatNames([.. remark])}: {remark.Key}"));
         SpaceShortfallReport.WriteText(text, _reply.SpaceNeededBytes);
         WriteNetworkProblems(text);
-        foreach (var model in _reply.Models)
-            MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);
-        foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
-            text.Sentence(
-                $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
-                + TestRestoreReport.Format(model.LastDrill));
+        WriteNotes(
+            text, models.FindAll(model => model.Missing is not null), "incomplete model",
+            model => MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing));
+        var tested = models.Where(model => model.LastDrill is not null);
+        if (text.IsTerminal) tested = tested.OrderBy(m => m.LastDrill.Ok).ThenByDescending(m => m.LastDrill.AtMs);
+        WriteNotes(text, [.. tested], "test restore", model => text.Sentence(
+            $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
+            + TestRestoreReport.Format(model.LastDrill)));
         if (_reply.WatchedByOthers > 0)
             text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
+    }
+
+    private static IEnumerable<ModelHealth> SortWorstFirst(IEnumerable<ModelHealth> models) => models
+        .OrderBy(model => Array.IndexOf(_worstFirst, GetRisk(model)))
+        .ThenByDescending(DownloadOriginStatusFormatter.HasChanged).ThenBy(model => model.Missing is null)
+        .ThenBy(model => model.Counted).ThenByDescending(model => model.LossWithinAYear)
+        .ThenBy(model => model.Name, StringComparer.Ordinal);
+
+    private void WriteTable(TextOutput text, List<ModelHealth> models)
+    {
+        var shown = text.GetShownCount(models.Count, MaxRows);
+        var rows = text.IsTerminal
+            ? models.Take(shown) : models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged);
+        text.Line();
+        text.Table(BuildTable(rows, text.IsWide, text.IsTerminal && models.TrueForAll(model => model.HasWhole)));
+        if (shown < models.Count)
+            text.Sentence($"And {Plural.Format(models.Count - shown, "more model")} at equal or lower risk; " +
+                "`weightswarm health --wide` lists all.");
+    }
+
+    /// <summary>Writes a list below the table. It is shortened only if the table is.</summary>
+    private void WriteNotes<T>(TextOutput text, List<T> notes, string noun, Action<T> write)
+    {
+        var shown = _reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;
+        foreach (var note in notes.Take(shown)) write(note);
+        if (shown < notes.Count) text.Sentence($"And {Plural.Format(notes.Count - shown, $"more {noun}")}.");
     }
 
     private void WriteNetworkProblems(TextOutput text)
@@ -108,7 +148,7 @@ internal sealed class ModelHealthTextReport
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;
 
-    private Table BuildTable(bool isWide, bool showsWhole)
+    private Table BuildTable(IEnumerable<ModelHealth> rows, bool isWide, bool showsWhole)
     {
         var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
@@ -117,7 +157,7 @@ internal sealed class ModelHealthTextReport
         string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
         string[] whole = showsWhole ? ["?>WHOLE"] : [];
         var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. origin, .. estimate, .. more]);
-        foreach (var model in _reply.Models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged))
+        foreach (var model in rows)
         {
             TableCell[] state = origin.Length > 0 ? [DownloadOriginStatusFormatter.FormatState(model)] : [];
             TableCell[] wholeCopies = showsWhole ? [TableCell.FromNumber(model.Whole)] : [];
@@ -159,8 +199,8 @@ internal sealed class ModelHealthTextReport
                 $"{ModelDependencyFormatter.FormatRemedy(needed)}";
     }
 
-    private bool HasFullCommit(ModelHealth model) => _reply.Models.Any(other => other.Extent == "commit"
-        && other.Name == model.Name && model.Revision.StartsWith(other.Revision, StringComparison.Ordinal));
+    private bool HasFullCommit(ModelHealth model) =>
+        _fullCommits[model.Name].Any(commit => model.Revision.StartsWith(commit, StringComparison.Ordinal));
 
     private string DescribeShortfall(ModelHealth model)
     {

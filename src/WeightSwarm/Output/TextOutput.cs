@@ -33,6 +33,9 @@ internal sealed class TextOutput
     /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>
     public bool IsTerminal => _width != int.MaxValue;
 
+    /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>
+    public int GetShownCount(int count, int max) => IsTerminal && !IsWide ? Math.Min(count, max) : count;
+
     /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)
     {
@@ -77,14 +80,21 @@ internal sealed class TextOutput
     /// <summary>Writes a line of cells without wrapping.</summary>
     public void Write(IEnumerable<TableCell> cells)
     {
+        // Every write to the destination is a system call.
+        var plain = new StringBuilder();
         foreach (var cell in cells)
         {
             var text = DisplayFormatter.ToPrintable(cell.Text);
-            if (_coloured is not null && cell.Style is not null && text.Length > 0)
-                _coloured.Value.Write(text, cell.Style);
-            else _destination.Write(text);
+            if (_coloured is null || cell.Style is null || text.Length == 0)
+            {
+                plain.Append(text);
+                continue;
+            }
+            _destination.Write(plain.ToString());
+            plain.Clear();
+            _coloured.Value.Write(text, cell.Style);
         }
-        _destination.WriteLine();
+        _destination.WriteLine(plain.ToString());
     }
 
     public void Table(Table table)
