@@ -187,6 +187,9 @@ public sealed class SwarmCore
 
     // The remaining members are read-only queries for the driver and for display.
 
+    /// <summary>The catalogue and this node's share of it, for use on any thread. Copies nothing.</summary>
+    public SwarmSnapshot Snapshot => new(View, Held, Pinned, Plan);
+
     /// <summary>This node's id.</summary>
     public NodeId Self => _parts.Self;
     /// <summary>The network id.</summary>
@@ -234,7 +237,7 @@ public sealed class SwarmCore
     /// <summary>Returns when this node announced that it will delete a model slice, in Unix ms, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
-    /// <summary>All unexpired records known to this node.</summary>
+    /// <summary>All unexpired records known to this node. Sorts them on every call.</summary>
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
@@ -246,6 +249,8 @@ public sealed class SwarmCore
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
+    /// <summary>Returns the live records that match, ordered by author, kind and subject.</summary>
+    public IReadOnlyList<Record> ListRecords(Func<Record, bool> matches) => _parts.Records.List(matches);
     /// <summary>Returns every author's catalogue entry for a model, including those that withdraw it.</summary>
     public IReadOnlyList<AuthoredCatalogueEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
@@ -262,7 +267,7 @@ public sealed class SwarmCore
     /// </summary>
     public IReadOnlyList<CatalogueProposal> Proposals =>
     [
-        .. ModelProposalListBuilder.Build(Records, View).Where(
+        .. ModelProposalListBuilder.Build(_parts.Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 
@@ -8,16 +7,15 @@ namespace WeightSwarm.Core.Cluster.Views;
 internal static class ModelProposalListBuilder
 {
     /// <summary>Lists models proposed but not yet catalogued, oldest first. Includes rejected ones.</summary>
-    public static IReadOnlyList<CatalogueProposal> Build(IEnumerable<Record> records, SwarmView? view)
+    public static IReadOnlyList<CatalogueProposal> Build(GossipRecordSet records, SwarmView? view)
     {
-        var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var all = records.List(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal);
         var refusals = all.Where(r => r.Kind == RecordKind.Refusal).ToLookup(
             r => (RecordBodyCodec.GetModel(r), RecordBodyCodec.GetProposer(r)));
-        var catalogued = new SortedSet<Hash256>(view?.Models.Select(m => m.Entry.ModelId) ?? []);
         return
         [
             .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodyCodec.IsMisnamed(r))
-                .Select(RecordBodyCodec.MapProposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
+                .Select(RecordBodyCodec.MapProposal).Where(p => view?.Find(p.Entry.ModelId) is null)
                 .Select(p => p with { RejectionReason = FindRefusalReason(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];

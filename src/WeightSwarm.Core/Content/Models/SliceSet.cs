@@ -44,7 +44,15 @@ public sealed class SliceSet : IEquatable<SliceSet>
     public bool Contains(int slice) => slice >> 3 < _bits.Length && (_bits[slice >> 3] >> (slice & 7) & 1) != 0;
 
     /// <summary>Number of model slices in the set.</summary>
-    public int Count => _bits.Sum(b => BitOperations.PopCount(b));
+    public int Count
+    {
+        get
+        {
+            var count = 0;
+            foreach (var bits in _bits) count += BitOperations.PopCount(bits);
+            return count;
+        }
+    }
 
     /// <summary>Whether the set is empty.</summary>
     public bool IsEmpty => _bits.Length == 0;

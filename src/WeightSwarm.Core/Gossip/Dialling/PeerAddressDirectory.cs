@@ -89,7 +89,7 @@ internal sealed class PeerAddressDirectory(
     {
         if (enabled == _hasIPv6) return;
         _hasIPv6 = enabled;
-        foreach (var node in records.Records.Where(r => r.Kind == RecordKind.Node)) Learn(node, null, now);
+        foreach (var node in records.List(r => r.Kind == RecordKind.Node)) Learn(node, null, now);
     }
 
     /// <summary>Marks an address as this node's own, so that it is not dialled.</summary>

@@ -13,8 +13,7 @@ public static class CatalogueLeaseRenewal
     /// </summary>
     public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
     {
-        bool IsDue(Record record) => record.IsPermanent &&
-            (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
+        bool IsDue(Record record) => CatalogueLeaseRenewal.IsDue(record, unixMs, clockSkewMs);
 
         if (!records.Any(IsDue)) return [];
         List<Record> due = [.. records.Where(r => r.Kind == RecordKind.Charter && IsDue(r))];
@@ -29,4 +28,8 @@ public static class CatalogueLeaseRenewal
         }
         return due;
     }
+
+    /// <summary>Whether a record must be re-signed on its own account; see <see cref="SelectDue"/>.</summary>
+    public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
+        (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
 }

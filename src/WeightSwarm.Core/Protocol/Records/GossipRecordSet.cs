@@ -112,11 +112,14 @@ public sealed class GossipRecordSet
     public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? RecordEnvelopeCodec.Read(bytes, Network);
 
     /// <summary>Returns all records of an author, ordered by key.</summary>
-    public IReadOnlyList<Record> ListByAuthor(NodeId author)
+    public IReadOnlyList<Record> ListByAuthor(NodeId author) => List(record => record.Author == author);
+
+    /// <summary>Returns the records that match, ordered by key. Only those are copied and sorted.</summary>
+    public IReadOnlyList<Record> List(Func<Record, bool> matches)
     {
         List<Record> found = [];
         foreach (var record in _table.All)
-            if (record.Author == author)
+            if (matches(record))
                 found.Add(record);
         return Sorted([.. found]);
     }
@@ -172,7 +175,7 @@ public sealed class GossipRecordSet
     /// </summary>
     public IReadOnlyList<Record> DropUnauthorised()
     {
-        var removed = Records.Where(record => !MayAuthor(record)).ToList();
+        var removed = List(record => !MayAuthor(record));
         foreach (var record in removed) Remove(record.Key);
         return removed;
     }
@@ -193,11 +196,7 @@ public sealed class GossipRecordSet
     /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
     internal IReadOnlyList<Record> Restrict(ShardedRecordFilter filter)
     {
-        List<Record> removed = [];
-        foreach (var record in _table.All)
-            if (!filter.Has(record))
-                removed.Add(record);
-        removed.Sort(static (a, b) => a.Key.CompareTo(b.Key));
+        var removed = List(record => !filter.Has(record));
         foreach (var record in removed) Remove(record.Key);
         if (IsSharded) _indexes.Trim(filter);
         else _indexes.Shard(filter.Bits);

@@ -87,8 +87,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
 
-    public ImmutableSortedDictionary<Hash256, SliceSet> HeldSlices =>
-        _held.Where(h => !h.Value.Slices.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Slices);
+    /// <summary>The stored slices by model, without empty sets. Kept up to date, so reading it costs nothing.</summary>
+    public ImmutableSortedDictionary<Hash256, SliceSet> HeldSlices { get; private set; } =
+        ImmutableSortedDictionary<Hash256, SliceSet>.Empty;
 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
@@ -115,7 +116,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         var held = GetOrAddHeld(model);
         held.InPlace |= inPlace;
         held.IsAwaitingRecovery = false;
-        held.Slices = SliceSet.Create(held.Slices.Slices.Union(slices.Slices));
+        SetSlices(model, held, SliceSet.Create(held.Slices.Slices.Concat(slices.Slices)));
         // End the fetch whatever the source: the owner may have added a slice that was being fetched.
         foreach (var slice in slices.Slices) _fetching.Remove((model, slice));
         held.Trash = SliceSet.Create(held.Trash.Slices.Except(slices.Slices));
@@ -124,9 +125,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     /// <summary>Returns a model's slices in donated folders. Only these may be deleted.</summary>
     public SliceSet GetReleasable(Hash256 model) =>
-        _held.TryGetValue(model, out var held) && !held.InPlace
-            ? SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices))
-            : SliceSet.Empty;
+        !_held.TryGetValue(model, out var held) || held.InPlace ? SliceSet.Empty
+        : held.Away.IsEmpty ? held.Slices
+        : SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices));
 
     public ImmutableSortedDictionary<Hash256, SliceSet> TrashedSlices =>
         _held.Where(h => !h.Value.Trash.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Trash);
@@ -159,7 +160,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
     {
         var held = GetOrAddHeld(model);
-        held.Slices = held.Slices.Without(slice);
+        SetSlices(model, held, held.Slices.Without(slice));
         held.Releasing = held.Releasing.Without(slice);
         held.Trash = held.Trash.With(slice);
         PublishHolding(model, held, timings, now);
@@ -204,7 +205,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         // Even an empty holding would reveal the id of a model that this node never offered.
         if (!_held.ContainsKey(model)) return;
         var held = GetOrAddHeld(model);
-        held.Slices = held.Slices.Without(slice);
+        SetSlices(model, held, held.Slices.Without(slice));
         held.Away = held.Away.Without(slice);
         // Slices that arrive later may be in a donated folder, and must then be releasable.
         held.InPlace &= !held.Slices.IsEmpty;
@@ -217,6 +218,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!_held.TryGetValue(model, out var held)
             || held is { Slices.IsEmpty: true, Trash.IsEmpty: true, Dirty: false, InPlace: false }) return;
         _held.Remove(model);
+        HeldSlices = HeldSlices.Remove(model);
         PublishHolding(model, GetOrAddHeld(model), timings, now);
     }
 
@@ -446,6 +448,12 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             AwaySinceMs = held.Away.IsEmpty ? 0 : (ulong)held.AwaySinceMs,
         };
         held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
+    }
+
+    private void SetSlices(Hash256 model, Held held, SliceSet slices)
+    {
+        held.Slices = slices;
+        HeldSlices = slices.IsEmpty ? HeldSlices.Remove(model) : HeldSlices.SetItem(model, slices);
     }
 
     private Held GetOrAddHeld(Hash256 model)

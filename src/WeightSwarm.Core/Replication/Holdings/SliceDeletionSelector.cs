@@ -122,8 +122,7 @@ internal sealed class SliceDeletionSelector(
         var since = _policy == view.Policy ? _surplusSince : [];
         _policy = view.Policy;
         _surplusSince = [];
-        foreach (var model in view.Models
-            .Where(model => !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId)))
+        foreach (var model in view.Models.Where(model => MayBeSurplus(model, view.Policy)))
             foreach (var slice in replication.GetReleasable(model.Entry.ModelId).Slices)
             {
                 var key = (model.Entry.ModelId, slice);
@@ -140,6 +139,11 @@ internal sealed class SliceDeletionSelector(
                     CheckEntrySettled(model, view.Policy.Timings, now));
             }
     }
+
+    /// <summary>Rules out most models without examining their slices: trimming needs enough other holders.</summary>
+    private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
+        model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
+        && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
 
     private static string? CheckEntrySettled(ModelReplicationSnapshot model, Timings timings, Instant now)
     {

@@ -26,6 +26,8 @@ internal sealed class PlannerPass
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
+    // A plan has a step for every held slice, and they share a few reasons.
+    private readonly SortedDictionary<(int Copies, int Target), string> _keepReasons = [];
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
 
@@ -191,9 +193,15 @@ internal sealed class PlannerPass
         ? "no source: no holder has been seen recently"
         : $"no source: no holder is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
 
-    private static ReplicationPlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count) => new(
-        ReplicationPlanAction.Keep, model.ModelId, slice, RepairUrgency.None, model.GetSliceBytes(slice), 0, 0,
-        $"held; {Plural.Format(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
+    private ReplicationPlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count)
+    {
+        var (copies, target) = (count.Counts.Durable, count.Counts.Target);
+        if (!_keepReasons.TryGetValue((copies, target), out var reason))
+            _keepReasons[(copies, target)] = reason = $"held; {Plural.Format(copies, "copy", "copies")} of {target}";
+        return new ReplicationPlanStep(
+            ReplicationPlanAction.Keep, model.ModelId, slice, RepairUrgency.None, model.GetSliceBytes(slice), 0, 0,
+            reason);
+    }
 
     /// <summary>Cancels fetches of models that were removed from the catalogue, except just after startup.</summary>
     private void CancelUnknown()
@@ -201,7 +209,7 @@ internal sealed class PlannerPass
         if (_own.InStartupQuiet) return;
         foreach (var (model, slices) in _own.Fetching)
         {
-            if (_view.Models.Any(m => m.Entry.ModelId == model)) continue;
+            if (_view.Find(model) is not null) continue;
             foreach (var slice in slices.Slices)
                 _fetches.Add(new ReplicationPlanStep(
                     ReplicationPlanAction.Cancel, model, slice, RepairUrgency.None, 0, 0, 0,

@@ -37,7 +37,7 @@ public sealed class CatalogueSubmissionPlan
     {
         var plan = new CatalogueSubmissionPlan();
         if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
-        var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var records = core.ListRecords(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal);
         var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodyCodec.GetModel);
         var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
             .OrderBy(r => r.Seq).ToList();
@@ -81,7 +81,7 @@ public sealed class CatalogueSubmissionPlan
     public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {
-        var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
+        var refusedMs = core.ListRecords(r => IsRefusalForSelf(core, r))
             .ToLookup(RecordBodyCodec.GetModel, r => r.IssuedMs);
         return [.. entries.Select(entry =>
             new PendingCatalogueSubmission(

@@ -76,11 +76,11 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     {
         int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
         var target = model.GetTarget(policy);
-        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        foreach (var (slice, slices) in SliceRun.Split(model, counter.Nodes.View))
         {
             var counts = counter.TallySlice(model, slice).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            if (counts.Durable < target) below++;
+            if (counts.Durable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
             online = Math.Min(online, counts.Online);
         }
@@ -101,9 +101,9 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
         if (complete.IsEmpty) return 0;
         var tally = new ModelReplicaCounter(counter.Nodes, model with { Holders = complete, Claims = [] });
         var isExcluded = new bool[complete.Length];
-        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        foreach (var run in SliceRun.Split(tally.Model, counter.Nodes.View))
         {
-            tally.Count(slice, withOwnClaim: true);
+            tally.Count(run.First, withOwnClaim: true);
             for (var holder = 0; holder < complete.Length; holder++)
                 isExcluded[holder] |= tally.Statuses[holder] != ReplicaCountStatus.Counted;
         }

@@ -24,7 +24,7 @@ public sealed class HolderSetFinder(SwarmView view, Instant now)
         var counter = new ModelReplicaCounter(_nodes, model);
         List<(int[] Holders, int Slice)> runs = [];
         List<int> holders = [];
-        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        foreach (var (slice, _) in SliceRun.Split(model, _nodes.View))
         {
             counter.Count(slice, withOwnClaim: true);
             holders.Clear();

@@ -32,7 +32,8 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
     public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
     {
-        var counts = Enumerable.Range(0, model.Entry.Slices).Select(slice => _counter.Count(model, slice)).ToList();
+        var counts = SliceRun.Split(model, view)
+            .SelectMany(run => Enumerable.Repeat(_counter.Count(model, run.First), run.Count)).ToList();
         var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
         if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;
         var worst = Enumerable.Range(0, counts.Count).Where(slice => counts[slice].Durable == minCopies).ToList();

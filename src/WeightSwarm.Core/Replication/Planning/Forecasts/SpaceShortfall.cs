@@ -22,7 +22,7 @@ public static class SpaceShortfall
         var usable = new long[nodes.Count];
         var (missing, unplaceable) = (0L, 0L);
         foreach (var model in view.Watched)
-            for (var slice = 0; slice < model.Entry.Slices; slice++)
+            foreach (var (slice, slices) in SliceRun.Split(model, view))
             {
                 var tally = counter.TallySlice(model, slice);
                 var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
@@ -33,11 +33,11 @@ public static class SpaceShortfall
                 {
                     if (isUnlisted && node == nodes.Self || room[node] < bytes || !MayStore(nodes, node, model.Entry))
                         continue;
-                    usable[node] = Math.Min(room[node], usable[node] + bytes);
+                    usable[node] = Math.Min(room[node], usable[node] + slices * bytes);
                     takers++;
                 }
-                missing += need * bytes;
-                unplaceable += Math.Max(0, need - takers) * bytes;
+                missing += need * bytes * slices;
+                unplaceable += Math.Max(0, need - takers) * bytes * slices;
             }
         return Math.Max(unplaceable, missing - usable.Sum());
     }

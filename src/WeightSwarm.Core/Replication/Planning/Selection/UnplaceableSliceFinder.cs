@@ -38,8 +38,8 @@ public sealed class UnplaceableSliceFinder
     /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
-        for (var slice = 0; slice < model.Entry.Slices; slice++)
-            if (Find(model, slice) is { } why)
+        foreach (var run in SliceRun.Split(model, _nodes.View))
+            if (Find(model, run.First) is { } why)
                 return why;
         return null;
     }
