@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
@@ -28,7 +27,7 @@ public enum CatalogueMatchKind
 public static class CatalogueFuzzySearch
 {
     // git shows seven characters of a commit.
-    private const int MinCommitLength = 7;
+    internal const int MinCommitLength = 7;
 
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
@@ -49,7 +48,7 @@ public static class CatalogueFuzzySearch
     }
 
     /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
-    private static string ExtractInfoHash(string text)
+    internal static string ExtractInfoHash(string text)
     {
         const string Multihash = "1220";
         if (MagnetLink.Parse(text) is not { } link) return text;
@@ -69,7 +68,8 @@ public static class CatalogueFuzzySearch
                 address.Revision.Length > 0 ? ModelReferenceResolver.Find(address.Name, entries) : [],
             CatalogueMatchKind.Source => [.. entries.Where(entry => HasSource(entry, address.Name))],
             CatalogueMatchKind.Words => FindByWords(SplitWords(address.Name), entries),
-            _ => [.. entries.Where(entry => IsRelated(entry.Facts?.Related, address.Name))],
+            _ => [.. entries.Where(
+                entry => ListRelatives(entry).Contains(address.Name, StringComparer.OrdinalIgnoreCase))],
         };
     }
 
@@ -90,9 +90,9 @@ public static class CatalogueFuzzySearch
             return words.All(word => own.Contains(word, StringComparer.OrdinalIgnoreCase));
         })];
 
-    private static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
+    internal static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
 
-    private static bool IsRelated(RelatedModels? related, string name) => related is not null &&
-        related.MadeFrom.Concat(related.Needed.Select(needed => needed.Model))
-            .Contains(name, StringComparer.OrdinalIgnoreCase);
+    /// <summary>Lists the names of the models that a model is derived from or requires.</summary>
+    internal static IEnumerable<string> ListRelatives(Entry entry) => entry.Facts?.Related is { } related
+        ? related.MadeFrom.Concat(related.Needed.Select(needed => needed.Model)) : [];
 }

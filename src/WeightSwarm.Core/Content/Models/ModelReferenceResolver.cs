@@ -56,17 +56,30 @@ public static class ModelReferenceResolver
     /// Labels catalogue entries so they can be told apart: by NAME@REVISION, or by info-hash prefix where several share
     /// it, as different file selections from one repository do.
     /// </summary>
-    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<Entry> entries) => entries.Select(entry =>
-        entries.Count(other => FormatShortName(other) == FormatShortName(entry)) == 1 ? FormatShortName(entry)
+    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<Entry> entries)
+    {
+        var byName = entries.ToLookup(FormatShortName);
+        return entries.Select(entry => byName[FormatShortName(entry)].Count() == 1 ? FormatShortName(entry)
             : $"{entry.ModelId.ToString()[..12]} ({FormatShortName(entry)}, " +
-                $"{Plural.Format(entry.Files, "file", "files")}, "
-                + $"{ByteSize.Format(entry.Bytes)})");
+                $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");
+    }
 
-    private static bool MatchesExactly(Entry entry, string text) =>
-        text == entry.Model || text == $"{entry.Model}@{entry.Revision}" ||
-        text.Length >= MinPrefixLength && (
-            entry.ModelId.ToString().StartsWith(text, StringComparison.OrdinalIgnoreCase) ||
-            Convert.ToHexString(entry.InfoHashV1.AsSpan()).StartsWith(text, StringComparison.OrdinalIgnoreCase));
+    private static bool MatchesExactly(Entry entry, string text)
+    {
+        if (text.StartsWith(entry.Model, StringComparison.Ordinal) && text.AsSpan(entry.Model.Length) is var rest
+            && (rest.IsEmpty || rest[0] == '@' && rest[1..].SequenceEqual(entry.Revision))) return true;
+        if (text.Length < MinPrefixLength) return false;
+        Span<byte> id = stackalloc byte[Hash256.Size];
+        entry.ModelId.CopyTo(id);
+        return StartsWithHex(id, text) || StartsWithHex(entry.InfoHashV1.AsSpan(), text);
+    }
+
+    private static bool StartsWithHex(ReadOnlySpan<byte> hash, string prefix)
+    {
+        Span<char> hex = stackalloc char[2 * Hash256.Size];
+        return Convert.TryToHexString(hash, hex, out var length)
+            && hex[..length].StartsWith(prefix, StringComparison.OrdinalIgnoreCase);
+    }
 
     private static ImmutableArray<Entry> FilterByRevision(List<Entry> entries, string revision)
     {
@@ -89,7 +102,7 @@ public static class ModelReferenceResolver
         return hasSlash ? Math.Min(NameSuggestions.ComputeDistance(wanted, name), distance + 1) : distance;
     }
 
-    private static string GetLastSegment(string name) => name[(name.LastIndexOf('/') + 1)..];
+    internal static string GetLastSegment(string name) => name[(name.LastIndexOf('/') + 1)..];
 
     private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

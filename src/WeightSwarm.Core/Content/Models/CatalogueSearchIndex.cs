@@ -1,0 +1,76 @@
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// An immutable index that selects the few entries which <see cref="CatalogueFuzzySearch"/> must examine. It stores
+/// eight bytes per term: a word of a name, the start of a hash, or the name of a source or related model. A collision
+/// only adds a candidate.
+/// </summary>
+public sealed class CatalogueSearchIndex
+{
+    // Sorted. The upper half is a term's hash, and the lower half the position of an entry that has the term.
+    private readonly ulong[] _postings;
+
+    /// <summary>Indexes catalogue entries.</summary>
+    public CatalogueSearchIndex(ImmutableArray<Entry> entries)
+    {
+        Entries = entries;
+        _postings = [.. entries.SelectMany((entry, at) => ListTerms(entry).Select(term => Hash(term) | (uint)at))
+            .Distinct()];
+        Array.Sort(_postings);
+    }
+
+    /// <summary>The indexed entries.</summary>
+    public ImmutableArray<Entry> Entries { get; }
+
+    /// <summary>Returns the same result as <see cref="CatalogueFuzzySearch"/> on all <see cref="Entries"/>.</summary>
+    public ImmutableArray<Entry> Find(string text, out CatalogueMatchKind by) =>
+        CatalogueFuzzySearch.Find(text, ListCandidates(text), out by);
+
+    /// <summary>Lists the entries that may match, in their original order.</summary>
+    internal List<Entry> ListCandidates(string text)
+    {
+        text = CatalogueFuzzySearch.ExtractInfoHash(text.Trim());
+        var address = ModelReference.Parse(text);
+        string[] terms =
+        [
+            ModelReferenceResolver.GetLastSegment(text.Split('@')[0]),
+            ModelReferenceResolver.GetLastSegment(address.Name),
+            // The search parses a name again if its revision is unknown.
+            ModelReferenceResolver.GetLastSegment(ModelReference.Parse(address.Name).Name),
+            address.Name, GetStart(text), GetStart(address.Name), GetStart(address.Revision),
+            // A match by words has all of them, so the rarest is enough.
+            CatalogueFuzzySearch.SplitWords(address.Name).MinBy(word => FindPostings(word).Count) ?? "",
+        ];
+        return [.. terms.SelectMany(term => FindPostings(term)).Select(posting => (int)(uint)posting).Distinct().Order()
+            .Select(at => Entries[at])];
+    }
+
+    private static IEnumerable<string> ListTerms(Entry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
+        .Concat(CatalogueFuzzySearch.ListRelatives(entry))
+        .Concat([
+            ModelReferenceResolver.GetLastSegment(entry.Model), GetStart(entry.Revision),
+            GetStart(entry.ModelId.ToString()), GetStart(Convert.ToHexString(entry.InfoHashV1.AsSpan())),
+            ModelReference.Parse(entry.Source).Name, ModelReference.Parse(entry.Origin).Name,
+        ])
+        .Where(term => term.Length > 0);
+
+    private static string GetStart(string hash) => hash[..Math.Min(hash.Length, CatalogueFuzzySearch.MinCommitLength)];
+
+    private ArraySegment<ulong> FindPostings(string term)
+    {
+        // No posting has the largest position, so the second search always ends just after the term's postings.
+        var (start, end) = (Array.BinarySearch(_postings, Hash(term)),
+            ~Array.BinarySearch(_postings, Hash(term) | uint.MaxValue));
+        if (start < 0) start = ~start;
+        return new ArraySegment<ulong>(_postings, start, end - start);
+    }
+
+    /// <summary>Computes FNV-1a, in the upper 32 bits. Terms that differ only in case have the same hash.</summary>
+    private static ulong Hash(string term)
+    {
+        var hash = 2_166_136_261;
+        foreach (var letter in term)
+            hash = unchecked((hash ^ (char.IsAscii(letter) ? letter | 0x20u : 0x80u)) * 16_777_619);
+        return (ulong)hash << 32;
+    }
+}

@@ -1,0 +1,87 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>
+/// Finds files in the locally stored manifests. The first search reads them all and keeps a Bloom filter of each, of
+/// four bytes per file. Later searches read only the manifests that may match. Thread-safe.
+/// </summary>
+/// <param name="store">The stored manifests.</param>
+/// <param name="maxBytes">Limit on the total size of the filters. Manifests beyond it are read at every search.</param>
+internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxBytes = 8 << 20)
+{
+    // At most about one search in 1,000 reads a given manifest needlessly.
+    private const int BytesPerKey = 2, BitsSetPerKey = 6, MinFilterBytes = 32;
+
+    private readonly Lock _lock = new();
+    private Dictionary<Hash256, byte[]> _filters = [];
+
+    /// <summary>The total size of the filters, in bytes.</summary>
+    public int Bytes { get; private set; }
+
+    /// <summary>Returns the models with matching files, and the entries whose manifest must be fetched.</summary>
+    /// <param name="catalogue">All catalogue entries. The filters of any other manifests are dropped.</param>
+    /// <param name="query">The files to find.</param>
+    /// <param name="cancellation">Cancels the search.</param>
+    public (List<(Entry, ImmutableArray<ManifestFile>)> Matches, List<Entry> Absent) Find(
+        IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
+    {
+        List<(Entry, ImmutableArray<ManifestFile>)> matches = [];
+        List<Entry> absent = [];
+        lock (_lock)
+        {
+            DropUnlisted(catalogue);
+            foreach (var entry in catalogue)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if (_filters.TryGetValue(entry.ManifestHash, out var filter) && !MayContain(filter, query.Key))
+                    continue;
+                if (Read(entry.ManifestHash) is not { } files) absent.Add(entry);
+                else if (files.Any(query.Matches)) matches.Add((entry, [.. files.Where(query.Matches)]));
+            }
+        }
+        return (matches, absent);
+    }
+
+    private void DropUnlisted(IReadOnlyCollection<Entry> catalogue)
+    {
+        var kept = new Dictionary<Hash256, byte[]>(_filters.Count);
+        foreach (var entry in catalogue)
+            if (_filters.TryGetValue(entry.ManifestHash, out var filter))
+                kept[entry.ManifestHash] = filter;
+        (_filters, Bytes) = (kept, kept.Values.Sum(filter => filter.Length));
+    }
+
+    /// <summary>Reads and indexes a manifest. Returns null if it is not stored, and no files if invalid.</summary>
+    private ImmutableArray<ManifestFile>? Read(Hash256 manifest)
+    {
+        // Reading an absent file costs an exception, and most of a large catalogue's manifests are absent.
+        if (store.GetSize(manifest) is null || store.Read(manifest).Bytes is not { } bytes) return null;
+        var files = Manifest.Parse(bytes).Manifest?.Files ?? [];
+        var size = Math.Max(MinFilterBytes, files.Length * ManifestFileQuery.KeysPerFile * BytesPerKey);
+        if (_filters.ContainsKey(manifest) || size > maxBytes - Bytes) return files;
+        var filter = _filters[manifest] = new byte[size];
+        Bytes += size;
+        foreach (var key in files.SelectMany(ManifestFileQuery.GetKeys))
+            for (var round = 0; round < BitsSetPerKey; round++)
+            {
+                var bit = GetBit(filter, key, round);
+                filter[bit >> 3] |= (byte)(1 << (bit & 7));
+            }
+        return files;
+    }
+
+    private static bool MayContain(byte[] filter, int key)
+    {
+        for (var round = 0; round < BitsSetPerKey; round++)
+        {
+            var bit = GetBit(filter, key, round);
+            if ((filter[bit >> 3] & 1 << (bit & 7)) == 0) return false;
+        }
+        return true;
+    }
+
+    private static int GetBit(byte[] filter, int key, int round) =>
+        (int)((uint)HashCode.Combine(key, round) % (uint)(8 * filter.Length));
+}
