@@ -27,7 +27,7 @@ internal sealed class ReadinessNotifier(
         while (await timer.WaitForNextTickAsync(stopping))
         {
             // Ping the watchdog only if the core's loop still responds.
-            var held = await inbox.QueryAsync(core => core?.Held.Values.Sum(s => s.Count) ?? 0, stopping);
+            var held = (await inbox.QueryAsync(core => core?.Held, stopping))?.Values.Sum(s => s.Count) ?? 0;
             systemd.PingWatchdog();
             systemd.NotifyStatus($"storing {held} model parts");
         }

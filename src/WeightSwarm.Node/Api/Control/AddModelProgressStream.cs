@@ -23,8 +23,7 @@ internal static class AddModelProgressStream
         var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
         var progress = new InlineProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
         var outcome = await work(progress, next => phase = next);
-        var result = await inbox.QueryNetworkAsync(
-            core => AddModelReplyMapper.Map(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        var result = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });
     }
 

@@ -2,13 +2,24 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 internal static class AddModelReplyMapper
 {
-    public static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
+    public static async Task<AddResult> MapAsync(
+        SwarmCoreWorkQueue inbox, AddModelResult outcome, IEnumerable<string> fetching, Instant now,
+        CancellationToken cancellation)
+    {
+        var (result, view) = await inbox.QueryNetworkAsync(
+            core => (Map(core, outcome, fetching, now), core.View), cancellation);
+        if (view is not null) result.SpaceNeededBytes = (ulong)SpaceShortfall.Compute(view, now, outcome.Entry.ModelId);
+        return result;
+    }
+
+    private static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;
         var others = ModelSourcePeerFinder.GetCompleteHolders(core, entry.ModelId).Count;
@@ -19,7 +30,6 @@ internal static class AddModelReplyMapper
             Held = outcome.AlreadyHeld,
             Proposed = outcome.Proposed,
             Holders = (uint)others + 1,
-            SpaceNeededBytes = core.View is { } view ? (ulong)SpaceShortfall.Compute(view, now, entry.ModelId) : 0,
             Facts = outcome.Facts is { } read
                 ? ModelMetadataReplyMapper.Map(read) : ModelMetadataReplyMapper.Map(entry, outcome.Paths),
         };

@@ -15,7 +15,7 @@ internal sealed class AdoptModelsHandler(
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
-        await inbox.QueryAsync(core => ModelLookup.RequireModels(core).Length, cancellation);
+        _ = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
         var models = request.Models.Select(ToFoundModel).ToList();
         var statuses = await survey.RunAsync(models, cancellation);
         var reasons = await privacy.ExplainAsync(

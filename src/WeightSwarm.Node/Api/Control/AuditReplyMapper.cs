@@ -11,42 +11,44 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class AuditReplyMapper
 {
     /// <summary>Adds to a <c>show</c> reply the number of audited model slices on each node.</summary>
-    public static void AddTo(ShowReply reply, SwarmCore core, ModelReplicationSnapshot model)
+    public static void AddTo(ShowReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
     {
-        if (core.AuditFreshness is not { } freshness) return;
+        var freshness = audits.CreateEvaluator();
+        var holders = model.Holders.ToDictionary(holder => holder.Node.ToString());
         foreach (var info in reply.Holders)
-            if (model.Holders.FirstOrDefault(h => h.Node.ToString() == info.NodeId) is { } holder)
+            if (holders.TryGetValue(info.NodeId, out var holder))
                 info.SlicesVerified = (uint)holder.Verified.Slices.Count(
                     slice => freshness.IsVerified(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
     /// <summary>Adds each replica's audit status to a <c>why</c> reply, with details for counted replicas.</summary>
-    public static void AddTo(WhyReply reply, SwarmCore core, ModelReplicationSnapshot model)
+    public static void AddTo(WhyReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
     {
-        if (core.AuditFreshness is not { } freshness) return;
+        var freshness = audits.CreateEvaluator();
         foreach (var slice in reply.Slices)
         {
             foreach (var copy in slice.Copies.Where(c => !c.Claim))
                 if (NodeId.TryParse(copy.NodeId, out var holder))
-                    AddEvidence(copy, core, freshness, new ReplicaKey(holder, model.Entry.ModelId, (int)slice.Slice));
+                    AddEvidence(copy, audits, freshness, new ReplicaKey(holder, model.Entry.ModelId, (int)slice.Slice));
             slice.Verified = (uint)slice.Copies.Count(c => c.Counted && c.Verified);
         }
     }
 
-    private static void AddEvidence(WhyCopy copy, SwarmCore core, AuditFreshnessEvaluator freshness, ReplicaKey key)
+    private static void AddEvidence(
+        WhyCopy copy, AuditSnapshot audits, AuditFreshnessEvaluator freshness, ReplicaKey key)
     {
         var evidence = freshness.GetEvidence(key);
         copy.Verified = evidence <= ReplicaEvidence.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
-        if (core.TimedHashes.Get(key).WasSlow) copy.Reason += "; it was slow to answer its last timed challenge";
+        if (audits.WasSlow(key)) copy.Reason += "; it was slow to answer its last timed challenge";
     }
 
     /// <summary>Adds the results of this node's own audits.</summary>
     public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
     {
         var since = core.Now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
-        var failed = AuditDiagnostics.GetFailedCopies(core, view);
+        var failed = AuditDiagnostics.GetFailedCopies(core.Audits.Failed.Keys, view);
         reply.Audits = new AuditInfo
         {
             CopiesPassed = (uint)core.Audits.Copies.Values.Count(a => a.HasCredit && a.PassedMs > since),

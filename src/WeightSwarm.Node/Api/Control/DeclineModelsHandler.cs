@@ -63,7 +63,7 @@ internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRule
             Words = stored.Rule.Describe(),
         };
         var rules = new ModelDeclineRuleSet([stored.Rule]);
-        foreach (var view in core is null ? [] : ModelLookup.GetModels(core))
+        foreach (var view in core is null ? [] : ModelLookup.GetModels(core.Snapshot))
         {
             if (rules.FindMatchingRule(view.Entry) is null) continue;
             info.Models.Add($"{view.Entry.Model}@{view.Entry.Revision}");

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
@@ -16,41 +17,46 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
 {
     private const string ByFile = "file";
 
+    private volatile CatalogueSearchIndex _index = new([]);
+
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
             throw ControlException.Usage("bad-find", "give either a search text or the SHA-256 of a file");
-        var entries = await inbox.QueryAsync(
-            core => ModelLookup.RequireModels(core).Select(model => model.Entry).ToList(), cancellation);
-        var named = CatalogueFuzzySearch.Find(request.Text, entries, out var by);
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        var index = GetIndex(ModelLookup.RequireModels(swarm));
+        var named = index.Find(request.Text, out var by);
         if (!named.IsEmpty)
-            return await BuildReplyAsync(
-                FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0, cancellation);
-        if (CreateFileFilter(request) is not { } isWanted) throw CreateNotFoundError(request, entries, 0);
-        var found = await files.FindAsync(entries, isWanted, cancellation);
+            return BuildReply(swarm!, FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0);
+        if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
+        var found = await files.FindAsync(index.Entries, query, cancellation);
         return found.Models.IsEmpty
-            ? throw CreateNotFoundError(request, entries, found.Unread)
-            : await BuildReplyAsync(ByFile, found.Models, found.Unread, cancellation);
+            ? throw CreateNotFoundError(request, index.Entries, found.Unread)
+            : BuildReply(swarm!, ByFile, found.Models, found.Unread);
     }
 
     private static ImmutableArray<ManifestFile> NoFiles => [];
 
-    /// <summary>Creates a file filter; null if the text is neither a hash nor a file name.</summary>
-    private static Func<ManifestFile, bool>? CreateFileFilter(FindRequest request)
+    /// <summary>Returns the index of these models, which is rebuilt only if an entry has changed.</summary>
+    private CatalogueSearchIndex GetIndex(ImmutableArray<ModelReplicationSnapshot> models)
+    {
+        var (index, entries) = (_index, models.Select(model => model.Entry));
+        return entries.SequenceEqual(index.Entries) ? index : _index = new CatalogueSearchIndex([.. entries]);
+    }
+
+    /// <summary>Creates a query for files; null if the text is neither a hash nor a file name.</summary>
+    private static ManifestFileQuery? CreateFileQuery(FindRequest request)
     {
         var hash = request.Sha256.Length > 0 ? request.Sha256 : StripHashPrefix(request.Text);
-        if (Hash256.TryParseHex(hash, out var sha256)) return file => file.Sha256 == sha256;
-        var name = request.Text.Split('/')[^1];
-        return Path.HasExtension(name)
-            ? file => file.Path.Split('/')[^1].Equals(name, StringComparison.OrdinalIgnoreCase)
-            : null;
+        if (Hash256.TryParseHex(hash, out var sha256)) return ManifestFileQuery.ByHash(sha256);
+        return Path.HasExtension(request.Text.Split('/')[^1]) ? ManifestFileQuery.ByName(request.Text) : null;
     }
 
     // Other programs write hashes as "sha256:…" or "sha256-…".
     private static string StripHashPrefix(string text) =>
         text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
 
-    private static ControlException CreateNotFoundError(FindRequest request, List<Entry> entries, int unread)
+    private static ControlException CreateNotFoundError(FindRequest request, ImmutableArray<Entry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
         var more = unread == 0
@@ -62,31 +68,26 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
                 + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`");
     }
 
-    private Task<FindReply> BuildReplyAsync(
-        string by, ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> found, int unread,
-        CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
+    private FindReply BuildReply(
+        SwarmSnapshot swarm, string by, ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> found,
+        int unread)
     {
-        var healths = ComputeHealth(core, found.Select(item => item.Entry.ModelId).ToHashSet());
+        var models = found.Select(item => swarm.View!.Find(item.Entry.ModelId)!).OrderBy(model => model.Entry.ModelId);
+        var healths = HealthReport.FromView(swarm.View! with { Models = [.. models] }, clock.Now).Models
+            .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
         reply.Found.AddRange(found
-            .Select(item => MapFound(core, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId)))
+            .Select(item => MapFound(swarm, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId)))
             .OrderByDescending(item => item.Copies).ThenBy(item => item.Model.Name, StringComparer.Ordinal));
         return reply;
-    }, cancellation);
-
-    private Dictionary<Hash256, ModelHealth> ComputeHealth(SwarmCore core, HashSet<Hash256> models)
-    {
-        if (core.View is not { } view) return [];
-        var filtered = view with { Models = [.. view.Models.Where(model => models.Contains(model.Entry.ModelId))] };
-        return HealthReport.FromView(filtered, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
     }
 
     private static FoundInfo MapFound(
-        SwarmCore core, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health)
+        SwarmSnapshot swarm, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health)
     {
         var info = new FoundInfo
         {
-            Model = ModelReplyMapper.Map(core, entry),
+            Model = ModelReplyMapper.MapCatalogued(swarm, entry),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
             Watched = health is not null,

@@ -18,11 +18,11 @@ internal sealed class LocateModelFilesHandler(
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
-        var (entry, reply) = await inbox.QueryAsync(core =>
+        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model);
+        var reply = new LocateReply
         {
-            var found = ModelLookup.FindEntry(core, store, request.Model);
-            return (found, new LocateReply { Model = ModelReplyMapper.Describe(core, found, replica) });
-        }, cancellation);
+            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, replica), cancellation),
+        };
         var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
         reply.Commit = CataloguedRevision.GetCommit(entry);
         reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;

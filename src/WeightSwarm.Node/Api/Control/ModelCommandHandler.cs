@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
@@ -56,23 +56,27 @@ internal sealed class ModelCommandHandler(
         { Include = request.Include, Exclude = request.Exclude, Caller = caller };
     }
 
-    public Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation) =>
-        inbox.QueryAsync(core =>
+    public async Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation)
     {
-        var unlisted = ModelLookup.ListUnlisted(core, store).ToList();
-        if (core is null && unlisted.Count == 0) throw SwarmCoreWorkQueue.NoNetwork();
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        var unlisted = await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation);
+        if (swarm is null && unlisted.Count == 0) throw SwarmCoreWorkQueue.NoNetwork();
         var reply = new ListReply();
-        reply.Models.AddRange((core?.View?.Models ?? []).Select(m => m.Entry).Concat(unlisted)
-            .Select(entry => ModelReplyMapper.Describe(core, entry, table))
-            .OrderBy(m => m.Name, StringComparer.Ordinal));
+        reply.Models.AddRange((swarm?.View?.Models ?? []).Select(m => ModelReplyMapper.MapCatalogued(swarm!, m.Entry))
+            .Concat(unlisted).OrderBy(m => m.Name, StringComparer.Ordinal));
         return reply;
-    }, cancellation);
+    }
 
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
-        var (entry, reply) = await inbox.QueryAsync(core => ShowFromCore(core, request.Model), cancellation);
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model);
+        var (model, holders, report) = await inbox.QueryAsync(
+            core => (
+                ModelReplyMapper.Describe(core, entry, table), ModelSourcePeerFinder.GetHolders(core, entry.ModelId),
+                ModelReportSnapshot.FromCore(core, entry.ModelId)),
+            cancellation);
+        var reply = new ShowReply { Model = model };
+        if (report?.View.Find(entry.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         reply.Read = ScrubStatusMapper.Map(held, scrub, entry.ModelId);
         reply.ProofKept = entry.ProofHash is not null;
@@ -95,15 +99,12 @@ internal sealed class ModelCommandHandler(
         return reply;
     }
 
-    private (Core.Content.Models.Entry Entry, ShowReply Reply) ShowFromCore(SwarmCore? core, string name)
+    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelReplicationSnapshot model)
     {
-        var entry = ModelLookup.FindEntry(core, store, name);
-        var reply = new ShowReply { Model = ModelReplyMapper.Describe(core, entry, table) };
-        if (core?.View?.Find(entry.ModelId) is not { } view) return (entry, reply);
-        reply.Holders.AddRange(ModelReplyMapper.MapHolders(core, view, clock.Now));
-        AuditReplyMapper.AddTo(reply, core, view);
-        var related = entry.Facts?.Related;
-        reply.Needed.AddRange(new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related));
-        return (entry, reply);
+        reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, clock.Now));
+        AuditReplyMapper.AddTo(reply, report.Audits, model);
+        var related = model.Entry.Facts?.Related;
+        reply.Needed.AddRange(
+            new ModelDependencyMapper(report.View, report.Proposals, jobs.Fetching, clock.Now, related).Map(related));
     }
 }

@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.V1;
@@ -11,12 +13,21 @@ internal sealed class ModelDependencyMapper
 {
     private readonly Dictionary<string, string> _states;
 
-    /// <param name="core">Provides the catalogue.</param>
+    /// <summary>Creates a mapper on the core's thread.</summary>
+    public ModelDependencyMapper(
+        SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> relatedModels)
+        : this(core.View, core.Proposals, fetching, now, relatedModels)
+    {
+    }
+
+    /// <param name="view">Provides the catalogue; null until the network rules have been received.</param>
+    /// <param name="proposals">The models proposed for the catalogue.</param>
     /// <param name="fetching">Names (ORG/MODEL) of the models this node is downloading.</param>
     /// <param name="now">The time at which replicas are counted.</param>
     /// <param name="relatedModels">The related models of every model that will be mapped.</param>
     public ModelDependencyMapper(
-        SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> relatedModels)
+        SwarmView? view, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching, Instant now,
+        params IEnumerable<RelatedModels?> relatedModels)
     {
         _states = relatedModels.SelectMany(GetNeeded).Select(needed => needed.Model)
             .Distinct(StringComparer.OrdinalIgnoreCase)
@@ -24,10 +35,10 @@ internal sealed class ModelDependencyMapper
         if (_states.Count == 0) return;
         // Later states override earlier ones: a catalogued model may also be proposed or downloading in another
         // revision.
-        foreach (var proposal in core.Proposals.Where(proposal => proposal.RejectionReason is null))
+        foreach (var proposal in proposals.Where(proposal => proposal.RejectionReason is null))
             Set(proposal.Entry.Model, "proposed");
         foreach (var name in fetching) Set(name, "fetching");
-        if (core.View is not { } view) return;
+        if (view is null) return;
         var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
         foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, "unwatched");
         foreach (var health in HealthReport.FromView(known, now).Models.OrderByDescending(GetRank))

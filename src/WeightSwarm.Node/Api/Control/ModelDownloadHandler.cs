@@ -85,8 +85,7 @@ internal sealed class ModelDownloadHandler(
             await responseStream.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
         }
         var outcome = await job.Done;
-        var added = await inbox.QueryNetworkAsync(
-            core => AddModelReplyMapper.Map(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        var added = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
         added.Notes.AddRange(notes);
         // An earlier command may have started the job with a different number of copies.
         if (job.Stored.Copies != request.Copies)

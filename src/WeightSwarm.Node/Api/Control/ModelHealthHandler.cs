@@ -1,9 +1,7 @@
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
@@ -30,28 +28,22 @@ internal sealed class ModelHealthHandler(
     private const string NoEstimate =
         "not estimated: this network uses --pace drill, and repairs that take seconds say nothing about a year";
 
-    public Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
+    public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
-        var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
-        var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
-        var (isFounder, portAdvice) = (network.IsFounder, ports.Text);
-        return inbox.QueryNetworkAsync(core =>
-        {
-            var only = request.Model.Length > 0 ? FindCatalogued(core, request.Model) : (Hash256?)null;
-            var reach = HolderReachability.FromCore(core);
-            var reply = reach is not null ? Read(core, reach, only, lifetime, lastDrills)
-                : new HealthReply { Basis = Basis, CutOff = !core.Peers.Any() };
-            var causes = FindCauses(reply, reach, only, isFounder, portAdvice);
-            reply.Troubles.AddRange(causes.OfType<Diagnostic>().Select(DiagnosticMapper.Map));
-            if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(core, store).Count();
-            return reply;
-        }, cancellation);
+        var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
+        var (report, hasPeers) = await inbox.QueryNetworkAsync(
+            core => (ModelReportSnapshot.FromCore(core, only), core.Peers.Any()), cancellation);
+        var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis, CutOff = !hasPeers };
+        var causes = FindCauses(reply, report?.Reach, only, network.IsFounder, ports.Text);
+        reply.Troubles.AddRange(causes.OfType<Diagnostic>().Select(DiagnosticMapper.Map));
+        if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
+        return reply;
     }
 
-    private Hash256 FindCatalogued(SwarmCore core, string name)
+    private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
-        var entry = ModelLookup.FindEntry(core, store, name);
-        var state = ModelCatalogueStatus.Find(core, entry.ModelId).State;
+        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, name);
+        var state = await inbox.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
         return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
             ControlExit.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
@@ -73,34 +65,33 @@ internal sealed class ModelHealthHandler(
             yield return SharedSubnetCheck.Check(reach.View, now, isFounder);
     }
 
-    private HealthReply Read(
-        SwarmCore core, HolderReachability reach, Hash256? only, NodeLifetimeEstimate lifetime,
-        Dictionary<Hash256, TestRestoreRecord> lastDrills)
+    private HealthReply Read(ModelReportSnapshot report, Hash256? only)
     {
-        var (view, now) = (reach.View, clock.Now);
+        var (reach, view, now) = (report.Reach, report.View, clock.Now);
+        var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
+        var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, now.UnixMs));
+        var requested = only is null ? view : view with { Models = view.Find(only.Value) is { } one ? [one] : [] };
         var isEstimated = view.Policy.Timings == Timings.Real;
         var reply = new HealthReply
         {
             Basis = Basis,
             Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
-            WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsRequested(m)),
-            CutOff = !core.Peers.Any() && view.Nodes.Keys.Any(node => node != view.Self),
+            WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
+            CutOff = !reach.Connectivity.HasPeers && view.Nodes.Keys.Any(node => node != view.Self),
             SpaceNeededBytes = (ulong)SpaceShortfall.Compute(view, now),
         };
-        var models = view.Models.ToDictionary(m => m.Entry.ModelId);
-        var verified = core.AuditFreshness?.CountMinVerified(view.Watched.Where(IsRequested));
+        var verified = report.Audits.CreateEvaluator().CountMinVerified(requested.Watched);
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = new ModelDependencyMapper(
-            core, jobs.Fetching, now, view.Watched.Where(IsRequested).Select(model => model.Entry.Facts?.Related));
+            view, report.Proposals, jobs.Fetching, now, requested.Watched.Select(model => model.Entry.Facts?.Related));
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
-        foreach (var health in HealthReport.FromView(view, now).Models)
+        foreach (var health in HealthReport.FromView(requested, now).Models)
         {
-            var model = models[health.Entry.ModelId];
-            if (!IsRequested(model)) continue;
+            var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health);
-            info.Verified = (uint)(verified?.GetValueOrDefault(health.Entry.ModelId) ?? 0);
+            info.Verified = (uint)verified[health.Entry.ModelId];
             info.Origin = DownloadOriginMapper.Map(model, view.Policy);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
@@ -118,8 +109,6 @@ internal sealed class ModelHealthHandler(
             reply.Models.Add(info);
         }
         return reply;
-
-        bool IsRequested(ModelReplicationSnapshot model) => only is null || model.Entry.ModelId == only;
     }
 
     private static void AddReachability(V1.ModelHealth info, ModelLossRisk risk, ModelReachability reachability)

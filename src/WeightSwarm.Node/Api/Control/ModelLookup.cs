@@ -13,28 +13,28 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ModelLookup
 {
     /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
-    public static ImmutableArray<ModelReplicationSnapshot> GetModels(SwarmCore core) => core.View?.Models ?? [];
+    public static ImmutableArray<ModelReplicationSnapshot> GetModels(SwarmSnapshot swarm) => swarm.View?.Models ?? [];
 
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
-    public static ModelReplicationSnapshot Find(SwarmCore? core, string name)
+    public static ModelReplicationSnapshot Find(SwarmSnapshot? swarm, string name)
     {
-        var entries = RequireModels(core).Select(m => m.Entry).ToList();
+        var entries = RequireModels(swarm).Select(m => m.Entry).ToList();
         var found = ModelReferenceResolver.PreferCompleteCommits(ModelReferenceResolver.Find(name, entries));
-        return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
+        return swarm!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
     /// <summary>
-    /// Finds a model in the catalogue or among this node's local models. <paramref name="core"/> is null if there is no
+    /// Finds a model in the catalogue or among this node's local models. <paramref name="swarm"/> is null without a
     /// network. With <paramref name="prefersCatalogue"/>, prefers a catalogued model to an unlisted one, and a whole
     /// commit to a subset of its files.
     /// </summary>
-    public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
+    public static Entry FindEntry(SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
+        List<Entry> entries = [.. (swarm?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(swarm, store)];
         var found = ModelReferenceResolver.Find(name, entries);
         // A missing network or charter explains more than "no such model".
-        if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = RequireModels(core);
-        var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
+        if (found.IsEmpty && (swarm is not null || entries.Count == 0)) _ = RequireModels(swarm);
+        var catalogued = found.RemoveAll(entry => swarm?.View?.Find(entry.ModelId) is null);
         return GetSingle(
             name, prefersCatalogue && !catalogued.IsEmpty ? ModelReferenceResolver.PreferCompleteCommits(catalogued)
                 : found,
@@ -47,9 +47,9 @@ internal static class ModelLookup
     /// </summary>
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {
-        var entries = RequireModels(core).Select(m => m.Entry).ToList();
+        var entries = RequireModels(core?.Snapshot).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
-            entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
+            entries.AddRange(core!.ListRecords(record => record.Kind == RecordKind.Entry)
                 .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelCatalogueStatus.Find(core, model))
                 .Where(listing => listing.State == ModelCatalogueState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
@@ -57,9 +57,9 @@ internal static class ModelLookup
     }
 
     /// <summary>Lists the local models that the catalogue does not list, by name.</summary>
-    public static IEnumerable<Entry> ListUnlisted(SwarmCore? core, NodeStore store) => store.Entries.Snapshot.Values
-        .Where(entry => core?.View?.Find(entry.ModelId) is null)
-        .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
+    public static IEnumerable<Entry> ListUnlisted(SwarmSnapshot? swarm, NodeStore store) =>
+        store.Entries.Snapshot.Values.Where(entry => swarm?.View?.Find(entry.ModelId) is null)
+            .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
 
     private static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
     {
@@ -77,10 +77,10 @@ internal static class ModelLookup
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
-    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmCore? core)
+    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmSnapshot? swarm)
     {
-        if (core is null) throw SwarmCoreWorkQueue.NoNetwork();
-        if (core.Charter is not null) return GetModels(core);
+        if (swarm is null) throw SwarmCoreWorkQueue.NoNetwork();
+        if (swarm.View is not null) return GetModels(swarm);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +

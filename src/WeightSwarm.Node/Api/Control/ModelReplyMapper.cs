@@ -4,6 +4,8 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -42,12 +44,33 @@ internal static class ModelReplyMapper
             ? "selection" : "",
     };
 
+    /// <summary>Describes the local models that the catalogue does not list, by name.</summary>
+    public static Task<List<ModelInfo>> DescribeUnlistedAsync(
+        SwarmCoreWorkQueue inbox, SwarmSnapshot? swarm, NodeStore store, ReplicaTable table,
+        CancellationToken cancellation)
+    {
+        var unlisted = ModelLookup.ListUnlisted(swarm, store).ToList();
+        return inbox.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
+    }
+
+    /// <summary>Maps any model, whatever its state. Must run on the core's thread.</summary>
     public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
     {
+        var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
+        if (core is not null && core.View?.Find(entry.ModelId) is null)
+            info.AddedMs = (ulong)(core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
+        return info;
+    }
+
+    /// <summary>Maps a model in the snapshot's catalogue.</summary>
+    public static ModelInfo MapCatalogued(SwarmSnapshot swarm, Core.Content.Models.Entry entry) => Map(
+        swarm, entry, new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, swarm.View!.Policy.IsPrivate));
+
+    private static ModelInfo Map(SwarmSnapshot? swarm, Core.Content.Models.Entry entry, ModelCatalogueStatus listing)
+    {
         // Just after the slice size changes, the core still has the old slice numbers.
-        var held = SliceSet.FromBitmap(core?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
-        var view = core?.View?.Find(entry.ModelId);
-        var listing = ModelCatalogueStatus.Find(core, entry.ModelId);
+        var held = SliceSet.FromBitmap(swarm?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
+        var view = swarm?.View?.Find(entry.ModelId);
         return new ModelInfo
         {
             Name = entry.Model,
@@ -62,17 +85,17 @@ internal static class ModelReplyMapper
             Licence = entry.Licence,
             Source = entry.Source,
             Origin = entry.Origin,
-            TargetCopies = (uint)(view?.GetTarget(core!.View!.Policy)
-                ?? (entry.Copies > 0 ? entry.Copies : core?.Charter?.Policy.Copies ?? 0)),
+            TargetCopies = (uint)(view?.GetTarget(swarm!.View!.Policy)
+                ?? (entry.Copies > 0 ? entry.Copies : swarm?.View?.Policy.Copies ?? 0)),
             State = FormatState(listing.State),
             Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),
-            InPlace = view?.Holders.Any(h => h.Node == core!.Self && h.InPlace) ?? false,
-            AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
+            InPlace = view?.Holders.Any(h => h.Node == swarm!.View!.Self && h.InPlace) ?? false,
+            AddedMs = (ulong)(view?.AddedMs ?? 0),
             Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
             Extent = FormatExtent(entry),
-            Pinned = core?.Pinned.Contains(entry.ModelId) ?? false,
+            Pinned = swarm?.Pinned.Contains(entry.ModelId) ?? false,
         };
     }
 
@@ -83,23 +106,23 @@ internal static class ModelReplyMapper
         Sha256 = file.Sha256.ToString(),
     };
 
-    public static IEnumerable<HolderInfo> MapHolders(SwarmCore core, ModelReplicationSnapshot view, Instant now) =>
-        view.Holders.Select(holder =>
+    public static IEnumerable<HolderInfo> MapHolders(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
-        var node = core.View!.Nodes.GetValueOrDefault(holder.Node);
-        var counted = Enumerable.Range(0, view.Entry.Slices)
-            .Where(holder.Verified.Contains)
-            .Any(s =>
-                SliceReplicaCounter.Explain(view, s, core.View, now)
-                    .Copies.Any(c => c.Node == holder.Node && c.Counted));
-        return new HolderInfo
+        var counter = new SliceReplicaCounter(view, now);
+        var counted = SliceRun.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
+            .Where(copy => copy.Counted).Select(copy => copy.Node).ToHashSet();
+        return model.Holders.Select(holder =>
         {
-            NodeId = holder.Node.ToString(),
-            Slices = (uint)holder.Verified.Count,
-            Online = holder.Node == core.Self || node is { AbsentSinceMs: null },
-            Counted = counted,
-            InPlace = holder.InPlace,
-            AbsentS = (ulong)((node?.GetAbsentMs(now) ?? 0) / 1000),
-        };
-    });
+            var node = view.Nodes.GetValueOrDefault(holder.Node);
+            return new HolderInfo
+            {
+                NodeId = holder.Node.ToString(),
+                Slices = (uint)holder.Verified.Count,
+                Online = holder.Node == view.Self || node is { AbsentSinceMs: null },
+                Counted = counted.Contains(holder.Node),
+                InPlace = holder.InPlace,
+                AbsentS = (ulong)((node?.GetAbsentMs(now) ?? 0) / 1000),
+            };
+        });
+    }
 }

@@ -47,7 +47,8 @@ internal sealed class NetworkCommandHandler(
         var reply = await BuildReplyAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeTrimming(before.Timings.SurplusMs));
         var exceptions = await inbox.QueryNetworkAsync(
-            core => ModelLookup.GetModels(core).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model).ToList(),
+            core => ModelLookup.GetModels(core.Snapshot).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
+                .ToList(),
             cancellation);
         if (request.Copies > 0 && exceptions.Count > 0)
             reply.Notes.Add(
@@ -61,9 +62,11 @@ internal sealed class NetworkCommandHandler(
         SetModelCopiesRequest request, CancellationToken cancellation)
     {
         var copies = CheckCopies(request.Copies);
-        var before = await rules.SetCopiesAsync(core => ModelLookup.Find(core, request.Model), copies, cancellation);
+        var before = await rules.SetCopiesAsync(
+            core => ModelLookup.Find(core.Snapshot, request.Model), copies, cancellation);
         var (after, policy) = await inbox.QueryNetworkAsync(
-            core => (ModelLookup.Find(core, before.Entry.ModelId.ToString()), core.View!.Policy), cancellation);
+            core => (ModelLookup.Find(core.Snapshot, before.Entry.ModelId.ToString()), core.View!.Policy),
+            cancellation);
         var reply = new ModelCopiesReply
         {
             Name = after.Entry.Model,

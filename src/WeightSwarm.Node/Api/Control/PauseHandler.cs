@@ -39,14 +39,14 @@ internal sealed class PauseHandler(
         owner.Set(pause);
         await loop.ApplyAsync(cancellation);
         var reply = new PauseReply { Reasons = { ListReasons() } };
-        if (gate.IsPaused) reply.ModelsOnlyHere = await inbox.QueryAsync(CountModelsOnlyHere, cancellation);
+        if (gate.IsPaused) reply.ModelsOnlyHere = CountModelsOnlyHere(await inbox.GetSnapshotAsync(cancellation));
         return reply;
     }
 
     /// <summary>Counts the models of which this node stores a part that no other online node has.</summary>
-    private static uint CountModelsOnlyHere(SwarmCore? core) =>
-        core?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
-        core.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
-            h.Node != core.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)
+    private static uint CountModelsOnlyHere(SwarmSnapshot? swarm) =>
+        swarm?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
+        swarm.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
+            h.Node != view.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)
             && node.AbsentSinceMs is null)));
 }

@@ -37,7 +37,7 @@ internal sealed class PinHandler(
     {
         var entry = await inbox.QueryAsync(
             core => ModelReferenceResolver.Find(request.Model, [.. ListPinned(core)]) is [var pinned] ? pinned
-                : ModelLookup.FindEntry(core, store, request.Model), cancellation);
+                : ModelLookup.FindEntry(core?.Snapshot, store, request.Model), cancellation);
         Set(entry.ModelId, isPinned: false);
         return await ListAsync(entry, cancellation);
     }
@@ -69,7 +69,7 @@ internal sealed class PinHandler(
 
     private Entry Check(SwarmCore core, string name, long freeBytes)
     {
-        var model = ModelLookup.Find(core, name);
+        var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
         if (store.Drain.Get() is not null)
             throw Refuse("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");

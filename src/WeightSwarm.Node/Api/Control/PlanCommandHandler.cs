@@ -1,9 +1,9 @@
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
@@ -13,33 +13,43 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class PlanCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, DownloadOriginTracker origins, PortForwardingAdvice ports)
 {
-    public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core =>
+    public async Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation)
     {
-        var reply = new PlanReply { ViewVersion = (ulong)core.Plan.ViewVersion };
-        reply.Lines.AddRange(ReplicationPlanSummariser.Collapse(core.Plan).Select(range => MapLine(core, range)));
-        ReplicaPlacementFailureNotes.AddTo(core, reply, clock.Now);
-        reply.Lines.AddRange(ReplicaDeletionReplyMapper.Map(core).Select(MapLine));
+        var (plan, reach, releases) = await inbox.QueryNetworkAsync(
+            core => (core.Plan, HolderReachability.FromCore(core), core.Releases), cancellation);
+        var reply = new PlanReply { ViewVersion = (ulong)plan.ViewVersion };
+        var unwanted = reach is null ? null : new UnplaceableSliceFinder(reach.View, clock.Now, reach.Connectivity);
+        foreach (var range in ReplicationPlanSummariser.Collapse(plan))
+        {
+            var model = reach?.View.Find(range.Model);
+            var line = MapLine(model?.Entry, range);
+            if (model is not null && range.Action == ReplicationPlanAction.Blocked)
+                ReplicaPlacementFailureNotes.AddTo(line, model, unwanted!);
+            reply.Lines.Add(line);
+        }
+        reply.Lines.AddRange(ReplicaDeletionReplyMapper.Map(releases, reach?.View).Select(MapLine));
         return reply;
-    }, cancellation);
+    }
 
-    public Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core =>
+    public async Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation)
     {
-        var view = ModelLookup.Find(core, request.Model);
+        var id = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
+        var (report, untracked) = await inbox.QueryNetworkAsync(
+            core => (ModelReportSnapshot.FromCore(core, id), core.ExplainUntracked(id)), cancellation);
+        // The second lookup fails with the usual error if the model has left the catalogue since the first.
+        var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
         var reply = new WhyReply
         {
-            Model = ModelReplyMapper.Map(core, view.Entry),
-            Origin = DownloadOriginMapper.Map(view, core.View!.Policy) is { ExtraCopies: > 0 } changed
-                ? $"changed: the model {changed.Words}" : origins.Describe(view.Entry),
-            NotWatched = core.ExplainUntracked(view.Entry.ModelId) ?? "",
+            Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry),
+            Origin = DownloadOriginMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
+                ? $"changed: the model {changed.Words}" : origins.Describe(model.Entry),
+            NotWatched = untracked ?? "",
         };
-        for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
-            reply.Slices.Add(PlanExplanationMapper.Map(core, view, slice, clock.Now));
-        AuditReplyMapper.AddTo(reply, core, view);
-        ReplicaPlacementFailureNotes.AddTo(core, view, reply, clock.Now, ports.Text);
+        if (untracked is null) reply.Slices.AddRange(PlanExplanationMapper.Map(report.Swarm, model, clock.Now));
+        AuditReplyMapper.AddTo(reply, report.Audits, model);
+        ReplicaPlacementFailureNotes.AddTo(report.Reach, model, reply, clock.Now, ports.Text);
         return reply;
-    }, cancellation);
+    }
 
     private static V1.PlanLine MapLine(ReleaseInfo release) => new()
     {
@@ -54,20 +64,16 @@ internal sealed class PlanCommandHandler(
         DueInMs = (long)release.DueInMs,
     };
 
-    private static V1.PlanLine MapLine(SwarmCore core, PlannedSliceRange range)
+    private static V1.PlanLine MapLine(Core.Content.Models.Entry? entry, PlannedSliceRange range) => new()
     {
-        var entry = core.View?.Find(range.Model)?.Entry;
-        return new V1.PlanLine
-        {
-            Action = PlanExplanationMapper.Format(range.Action),
-            Model = entry?.Model ?? range.Model.ToString(),
-            Revision = entry?.Revision ?? "",
-            FirstSlice = (uint)range.First,
-            LastSlice = (uint)range.Last,
-            Bytes = (ulong)range.Bytes,
-            Urgency = PlanExplanationMapper.Format(range.Urgency),
-            Reason = range.Reason,
-            DueInMs = range.Action == ReplicationPlanAction.Wait ? range.DueInMs : -1,
-        };
-    }
+        Action = PlanExplanationMapper.Format(range.Action),
+        Model = entry?.Model ?? range.Model.ToString(),
+        Revision = entry?.Revision ?? "",
+        FirstSlice = (uint)range.First,
+        LastSlice = (uint)range.Last,
+        Bytes = (ulong)range.Bytes,
+        Urgency = PlanExplanationMapper.Format(range.Urgency),
+        Reason = range.Reason,
+        DueInMs = range.Action == ReplicationPlanAction.Wait ? range.DueInMs : -1,
+    };
 }

@@ -10,9 +10,21 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Builds the reply of the <c>why</c> command, which explains the planner's decisions about a model.</summary>
 internal static class PlanExplanationMapper
 {
-    public static WhySlice Map(SwarmCore core, ModelReplicationSnapshot view, int slice, Instant now)
+    /// <summary>Explains every slice of a model in the snapshot's catalogue.</summary>
+    public static IEnumerable<WhySlice> Map(SwarmSnapshot swarm, ModelReplicationSnapshot model, Instant now)
     {
-        var count = SliceReplicaCounter.Explain(view, slice, core.View!, now);
+        var (id, counter) = (model.Entry.ModelId, new SliceReplicaCounter(swarm.View!, now));
+        var steps = swarm.Plan.Steps.Where(step => step.Model == id).ToLookup(step => step.Slice);
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        {
+            var count = counter.Explain(model, slice);
+            var isHeld = swarm.Held.GetValueOrDefault(id)?.Contains(slice) == true;
+            yield return Map(model, slice, count, DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count));
+        }
+    }
+
+    private static WhySlice Map(ModelReplicationSnapshot view, int slice, SliceReplicaCount count, string next)
+    {
         var why = new WhySlice
         {
             Slice = (uint)slice,
@@ -21,7 +33,7 @@ internal static class PlanExplanationMapper
             Online = (uint)count.Online,
             Claims = (uint)count.Claims,
             Need = (uint)count.Need,
-            Next = DescribeNextStep(core, view, slice, count),
+            Next = next,
         };
         why.Copies.AddRange(count.Copies.Select(c => new WhyCopy
         {
@@ -54,13 +66,11 @@ internal static class PlanExplanationMapper
 
     public static string Format(RepairUrgency urgency) => urgency == RepairUrgency.None ? "none" : $"U{(int)urgency}";
 
-    private static string DescribeNextStep(
-        SwarmCore core, ModelReplicationSnapshot view, int slice, SliceReplicaCount count)
+    private static string DescribeNextStep(ReplicationPlanStep? step, bool isHeld, SliceReplicaCount count)
     {
-        var step = core.Plan.Steps.FirstOrDefault(s => s.Model == view.Entry.ModelId && s.Slice == slice);
         // A node that already holds the slice has nothing to do.
-        var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep || step?.Action == ReplicationPlanAction.Blocked
-            && core.Held.GetValueOrDefault(view.Entry.ModelId)?.Contains(slice) == true;
+        var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep
+            || step?.Action == ReplicationPlanAction.Blocked && isHeld;
         if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
             return count.Durable >= count.Target ? "nothing: all copies exist"

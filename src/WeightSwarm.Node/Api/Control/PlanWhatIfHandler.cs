@@ -16,15 +16,15 @@ internal sealed class PlanWhatIfHandler(SwarmCoreWorkQueue inbox, Clock clock)
             "bad-what-if",
             $"'{request.Question}' is not a supported question: use " +
             $"{Core.Replication.Planning.Forecasts.WhatIfScenario.Forms}");
-        var view = await inbox.QueryAsync(RequireView, cancellation);
+        var view = RequireView(await inbox.GetSnapshotAsync(cancellation));
         // Views are immutable, so the core keeps running during the computation.
         return await Task.Run(
             () => WhatIfReplyMapper.Map(view, question, request.Seed, clock.Now), cancellation);
     }
 
-    private static SwarmView RequireView(SwarmCore? core)
+    private static SwarmView RequireView(SwarmSnapshot? swarm)
     {
-        _ = ModelLookup.RequireModels(core);
-        return core!.View!;
+        _ = ModelLookup.RequireModels(swarm);
+        return swarm!.View!;
     }
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
@@ -12,9 +13,12 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ReplicaDeletionReplyMapper
 {
     /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>
-    public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Merge(
-        from report in core?.Releases ?? []
-        let entry = core!.View?.Find(report.Model)?.Entry
+    public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Map(core?.Releases ?? [], core?.View);
+
+    /// <inheritdoc cref="Map(SwarmCore)"/>
+    public static IReadOnlyList<ReleaseInfo> Map(IEnumerable<ReplicaDeletionStatus> releases, SwarmView? view) => Merge(
+        from report in releases
+        let entry = view?.Find(report.Model)?.Entry
         // After a withdrawal or a change of the slice size, the core keeps a release until its next plan.
         where report.Slice < entry?.Slices
         select Map(report, entry));

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.V1;
@@ -15,23 +14,15 @@ internal static class ReplicaPlacementFailureNotes
 {
     private const string Prefix = "no node will take a copy: ";
 
-    public static void AddTo(SwarmCore core, PlanReply reply, Instant now)
+    public static void AddTo(PlanLine blocked, ModelReplicationSnapshot model, UnplaceableSliceFinder unwanted)
     {
-        if (HolderReachability.FromCore(core) is not { View: var view } reach) return;
-        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
-        foreach (var line in reply.Lines.Where(line => line.Action == "blocked"))
-        {
-            var model = view.Models.FirstOrDefault(
-                m => m.Entry.Model == line.Model && m.Entry.Revision == line.Revision);
-            if (model is null || line.FirstSlice >= model.Entry.Slices) continue;
-            if (unwanted.Find(model, (int)line.FirstSlice) is { } failure) line.Reason += $"; {Prefix}{failure.Text}";
-        }
+        if (blocked.FirstSlice < model.Entry.Slices && unwanted.Find(model, (int)blocked.FirstSlice) is { } failure)
+            blocked.Reason += $"; {Prefix}{failure.Text}";
     }
 
     public static void AddTo(
-        SwarmCore core, ModelReplicationSnapshot model, WhyReply reply, Instant now, string portAdvice)
+        HolderReachability reach, ModelReplicationSnapshot model, WhyReply reply, Instant now, string portAdvice)
     {
-        if (HolderReachability.FromCore(core) is not { } reach) return;
         var unwanted = new UnplaceableSliceFinder(reach.View, now, reach.Connectivity);
         var unreachable = reach.Check(model).Holders.ToDictionary(h => h.Node.ToString(), h => h.Reason);
         foreach (var slice in reply.Slices)

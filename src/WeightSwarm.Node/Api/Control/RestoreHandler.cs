@@ -63,10 +63,13 @@ internal sealed class RestoreHandler(
             throw ControlException.NotReadable(notReadable);
     }
 
-    private Task<Entry> FindEntryAsync(RestoreRequest request, CancellationToken cancellation) => inbox.QueryAsync(
-        core => request.Drill && request.Model.Length == 0
-            ? drill.PickRandom([.. ModelLookup.RequireModels(core).Select(m => m.Entry)], request.Folder)
-            : ModelLookup.FindEntry(core, store, request.Model), cancellation);
+    private async Task<Entry> FindEntryAsync(RestoreRequest request, CancellationToken cancellation)
+    {
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        return request.Drill && request.Model.Length == 0
+            ? drill.PickRandom([.. ModelLookup.RequireModels(swarm).Select(m => m.Entry)], request.Folder)
+            : ModelLookup.FindEntry(swarm, store, request.Model);
+    }
 
     private static RestoreJob ToRestoreJob(RestoreRequest request, Entry entry) => new(
         entry, Path.GetFullPath(request.Folder), [.. request.Files.Select(g => new FileGlob(g))]);

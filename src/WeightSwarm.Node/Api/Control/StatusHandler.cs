@@ -32,13 +32,13 @@ internal sealed class StatusHandler(
         reply.Reads.AddRange(ScrubStatusMapper.MapAll(held, scrub));
         reply.Network = await network.GetInfoAsync(cancellation);
         await transfers.AddToAsync(reply, cancellation);
-        reply.Unlisted.AddRange(await inbox.QueryAsync(
-            core => ModelLookup.ListUnlisted(core, store).Select(e => ModelReplyMapper.Describe(core, e, table))
-                .ToList(),
-            cancellation));
-        // Counting replicas is slow, so do it outside the core's thread.
-        if (await inbox.QueryAsync(core => AddCounts(core, reply), cancellation) is (var view, var slices))
-            LastReplicaStatusReporter.AddTo(reply, view, slices, clock.Now);
+        var swarm = await inbox.QueryAsync(core => AddCoreState(core, reply), cancellation);
+        reply.Unlisted.AddRange(await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation));
+        if (swarm?.View is { } view)
+        {
+            AddCounts(reply, view, swarm.Held);
+            LastReplicaStatusReporter.AddTo(reply, view, swarm.Held, clock.Now);
+        }
         if (reply.Reach is not null && await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach)
         {
             reply.Reach.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
@@ -50,30 +50,31 @@ internal sealed class StatusHandler(
     public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
-    /// <summary>
-    /// Adds network statistics to the status reply. Returns their inputs: the network view and this node's model
-    /// slices. Returns null until the network rules have been received.
-    /// </summary>
-    private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? AddCounts(
-        SwarmCore? core, StatusReply reply)
+    /// <summary>Adds the figures that only the core's thread may read, and returns a snapshot for the rest.</summary>
+    private static SwarmSnapshot? AddCoreState(SwarmCore? core, StatusReply reply)
     {
-        if (core is not null && core.Nodes.TryGetValue(core.Self, out var own))
-            reply.Endpoints.AddRange(own.Endpoints.Select(MapEndpoint));
-        if (core?.View is not { } view) return null;
-        var others = view.Nodes.Values.Where(n => n.Id != core.Self).ToList();
+        if (core is null) return null;
+        if (core.Nodes.TryGetValue(core.Self, out var own)) reply.Endpoints.AddRange(own.Endpoints.Select(MapEndpoint));
+        if (core.View is { } view)
+        {
+            reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
+            AuditReplyMapper.AddTo(reply, core, view);
+        }
+        return core.Snapshot;
+    }
+
+    private static void AddCounts(StatusReply reply, SwarmView view, ImmutableSortedDictionary<Hash256, SliceSet> held)
+    {
+        var others = view.Nodes.Values.Where(n => n.Id != view.Self).ToList();
         reply.NodesKnown = (uint)others.Count;
         reply.NodesOnline = (uint)others.Count(n => n.AbsentSinceMs is null);
-        var held = view.Models
-            .Select(m => (m.Entry, Slices: core.Held.GetValueOrDefault(m.Entry.ModelId) ?? SliceSet.Empty));
-        foreach (var (entry, slices) in held.Where(h => !h.Slices.IsEmpty))
+        foreach (var (model, slices) in held)
         {
+            if (view.Find(model)?.Entry is not { } entry) continue;
             reply.ModelsHeld++;
             reply.SlicesHeld += (uint)slices.Count;
             reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);
         }
-        reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
-        AuditReplyMapper.AddTo(reply, core, view);
-        return (view, core.Held);
     }
 
     private static EndpointInfo MapEndpoint(Endpoint endpoint) => new()

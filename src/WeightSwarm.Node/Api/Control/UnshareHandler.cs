@@ -26,7 +26,7 @@ internal sealed class UnshareHandler(
         await replica.ReconcileAsync().WaitAsync(cancellation);
         var (entry, listing, view) = await inbox.QueryAsync(core =>
         {
-            var found = ModelLookup.FindEntry(core, store, request.Model, prefersCatalogue: false);
+            var found = ModelLookup.FindEntry(core?.Snapshot, store, request.Model, prefersCatalogue: false);
             return (found, ModelCatalogueStatus.Find(core, found.ModelId), core?.View);
         }, cancellation);
         // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.

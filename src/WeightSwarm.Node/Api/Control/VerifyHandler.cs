@@ -21,7 +21,7 @@ internal sealed class VerifyHandler(
         var started = clock.Now;
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
-            : await inbox.QueryAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
+            : ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model).ModelId;
         await inspector.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);

@@ -26,9 +26,8 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.BuildInfo, [([DaemonVersion.Text], 1)]);
         if (diagnostics.All is { } all) AddDiagnostics(page, all);
         page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
-        var (peers, held, fetching, view) = await inbox.QueryAsync(core => (
-            core?.Peers.Count() ?? 0, CountSlices(core?.Held.Values), CountSlices(core?.Fetching.Values), core?.View),
-            cancellation);
+        var (peers, held, fetching, view) = await inbox.QueryAsync(
+            core => (core?.Peers.Count() ?? 0, core?.Held, core?.Fetching, core?.View), cancellation);
         // Counting a large catalogue is slow, so do it off the core's thread.
         if (view is not null) AddNetwork(page, view, clock.Now);
         page.Add(MetricDefinitions.Peers, peers);
@@ -36,8 +35,8 @@ internal sealed class MetricsCollector(
         var donations = ledger.GetStatus();
         page.Add(MetricDefinitions.Used, donations.Sum(d => d.UsedBytes));
         page.Add(MetricDefinitions.Free, donations.Sum(d => d.AvailableBytes));
-        page.Add(MetricDefinitions.Held, held);
-        page.Add(MetricDefinitions.Fetching, fetching);
+        page.Add(MetricDefinitions.Held, CountSlices(held?.Values));
+        page.Add(MetricDefinitions.Fetching, CountSlices(fetching?.Values));
         AddChecks(page);
         var counters = await engine.Engine.GetCountersAsync(cancellation);
         page.Add(MetricDefinitions.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));

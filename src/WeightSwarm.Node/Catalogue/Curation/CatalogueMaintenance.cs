@@ -63,14 +63,20 @@ internal sealed partial class CatalogueMaintenance(
     private async Task RenewAsync(
         NodeId author, Func<CatalogueSigningKey> loadKey, Snapshot now, CancellationToken stopping)
     {
-        var due = await inbox.QueryNetworkAsync(
-            core => CatalogueLeaseRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Timings.ClockSkewMs),
-            stopping);
+        var skewMs = now.Timings.ClockSkewMs;
+        var (records, unixMs) = await inbox.QueryNetworkAsync(
+            core => (ListIfAnyIsDue(core, author, skewMs), core.Now.UnixMs), stopping);
+        var due = CatalogueLeaseRenewal.SelectDue(records, unixMs, skewMs);
         if (due.Count == 0) return;
         using var key = loadKey();
         foreach (var record in due) await catalogue.RenewAsync(key, record, stopping);
         LogRenewed(due.Count);
     }
+
+    // Listing sorts the records, and nearly always none is due.
+    private static IReadOnlyList<Record> ListIfAnyIsDue(SwarmCore core, NodeId author, long skewMs) =>
+        core.ListRecords(r => r.Author == author && CatalogueLeaseRenewal.IsDue(r, core.Now.UnixMs, skewMs)).Count == 0
+            ? [] : core.ListRecords(author);
 
     [LoggerMessage(2810, LogLevel.Information, "Re-signed {Count} catalogue records")]
     private partial void LogRenewed(int count);

@@ -24,16 +24,16 @@ internal sealed class GitCommitProofPrefetcher(
             // Poll quickly until the network's timing profile is known.
             var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
-            foreach (var entry in await inbox.QueryAsync(ListHeldWithProof, stopping))
+            foreach (var entry in ListHeldWithProof(await inbox.GetSnapshotAsync(stopping)))
                 if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)
                     await FetchAsync(entry, stopping);
         }
     }
 
-    private static List<Entry> ListHeldWithProof(SwarmCore? core) =>
+    private static List<Entry> ListHeldWithProof(SwarmSnapshot? swarm) =>
     [
-        .. (core?.View?.Models.Select(model => model.Entry) ?? [])
-            .Where(entry => entry.ProofHash is not null && core!.Held.ContainsKey(entry.ModelId)),
+        .. (swarm?.View?.Models.Select(model => model.Entry) ?? [])
+            .Where(entry => entry.ProofHash is not null && swarm!.Held.ContainsKey(entry.ModelId)),
     ];
 
     private async Task FetchAsync(Entry entry, CancellationToken stopping)

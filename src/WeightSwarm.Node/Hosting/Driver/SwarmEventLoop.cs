@@ -65,7 +65,7 @@ internal sealed class SwarmEventLoop(
         List<Action> after = [];
         for (var i = 0; i < MaxInputsPerBatch && inbox.Reader.TryRead(out var work); i++)
             core = Process(work, core, outputs, after);
-        Persist(outputs);
+        if (outputs.Count > 0) Persist(outputs);
         if (outputs.Any(ChangesCatalogue)) inbox.CatalogueVersion++;
         foreach (var output in outputs) Execute(output);
         foreach (var done in after) done();
@@ -122,7 +122,8 @@ internal sealed class SwarmEventLoop(
     private bool IsChanged(CoreInput input)
     {
         if (input is not CoreInput.CapacityChanged space) return true;
-        var isOld = _space is { } last && space.AvailableByModel.SequenceEqual(last.AvailableByModel)
+        var isOld = _space is { } last && (space.AvailableByModel == last.AvailableByModel
+                || space.AvailableByModel.SequenceEqual(last.AvailableByModel))
             && space.Reserved is { } reserved && last.Reserved is { } before && reserved.SequenceEqual(before)
             && space with { AvailableByModel = last.AvailableByModel, Reserved = before } == last;
         _space = space;

@@ -43,10 +43,15 @@ internal sealed partial class DiagnosticMonitor(
     /// <summary>Waits a minute, or a second in a demo network, even one joined during the wait.</summary>
     private async Task WaitForNextCheckAsync(CancellationToken stopping)
     {
-        var started = clock.Now;
-        do await Task.Delay(_step, clock.Time, stopping);
-        while (clock.Now.Since(started)
-            < (await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real).ProbeMs);
+        var (started, version, timings) = (clock.Now, -1L, Timings.Real);
+        do
+        {
+            await Task.Delay(_step, clock.Time, stopping);
+            if (version == inbox.CatalogueVersion) continue;
+            version = inbox.CatalogueVersion;
+            timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        }
+        while (clock.Now.Since(started) < timings.ProbeMs);
     }
 
     [LoggerMessage(2400, LogLevel.Information, "Problem {Name} detected: {Text}")]

@@ -39,14 +39,14 @@ internal sealed class ModelDiagnostics(
         var endangered = HealthReport.FromView(view, now).Models
             .Where(m => m.Risk is ModelLossRisk.Critical or ModelLossRisk.Lost && m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
-        var models = view.Models.ToDictionary(model => model.Entry.ModelId);
         var next = new NextReplicaTimeEstimator(view, now);
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var stuck = endangered
-            .Select(m => (m.Entry, m.Risk, m.Fetching, WhyNobody: unwanted.Find(models[m.Entry.ModelId])))
+            .Select(m => (m.Entry, m.Risk, m.Fetching, WhyNobody: unwanted.Find(view.Find(m.Entry.ModelId)!)))
             .Where(m => m.Fetching == 0 || m.WhyNobody is { LacksPath: true })
             // If another copy is about to be made, no action is needed.
-            .Where(m => m.WhyNobody is not null || next.Estimate(models[m.Entry.ModelId]) is not { IsExpected: true })
+            .Where(m => m.WhyNobody is not null
+                || next.Estimate(view.Find(m.Entry.ModelId)!) is not { IsExpected: true })
             .OrderByDescending(m => m.Risk).ToList();
         if (stuck.Count == 0) return null;
         var (first, risk, _, why) = stuck[0];

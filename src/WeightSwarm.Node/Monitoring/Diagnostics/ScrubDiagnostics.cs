@@ -13,14 +13,28 @@ internal sealed class ScrubDiagnostics(
 {
     private const int DayMs = 86_400_000;
 
+    // One hour with the production timings.
+    private const int ReadsPerScrubPeriod = 720;
+
+    private volatile Reading? _last;
+
+    /// <summary>The oldest read time (Unix ms) among a number of held slices, and when that was determined.</summary>
+    private sealed record Reading(long OldestMs, int Slices, Instant At);
+
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? Timings.Real;
-        var models = held.List().ToDictionary(model => model.Key);
-        return FindOverdue(
-            scrub.GetReadTimes()
-                .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)),
-            key => models[key].Content.Entry.Model, timings.ScrubMs, clock.Now.UnixMs);
+        var (stored, now) = (held.List(), clock.Now);
+        var slices = stored.Sum(model => model.Held.Count);
+        // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.
+        if (_last is { } last && last.Slices == slices && last.OldestMs >= GetLatestMs(timings.ScrubMs, now.UnixMs)
+            && now.Since(last.At) < timings.ScrubMs / ReadsPerScrubPeriod) return [];
+        var models = stored.ToDictionary(model => model.Key);
+        var reads = scrub.GetReadTimes()
+            .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)).ToList();
+        _last = new Reading(
+            reads.Select(read => GetLastReadMs(read, now.UnixMs)).Append(now.UnixMs).Min(), slices, now);
+        return FindOverdue(reads, key => models[key].Content.Entry.Model, timings.ScrubMs, now.UnixMs);
     }
 
     /// <summary>
@@ -30,7 +44,7 @@ internal sealed class ScrubDiagnostics(
     internal static IEnumerable<Diagnostic> FindOverdue(
         IEnumerable<SliceScrubTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
     {
-        var latest = nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
+        var latest = GetLatestMs(periodMs, nowMs);
         var late = reads.Select(read => (read.Key, LastMs: GetLastReadMs(read, nowMs)))
             .Where(read => read.LastMs < latest).ToList();
         if (late.Count == 0) return [];
@@ -41,6 +55,10 @@ internal sealed class ScrubDiagnostics(
             $"verification: {getName(key)} was last read {Plural.Format((nowMs - lastMs) / DayMs, "day")} ago",
             "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
     }
+
+    /// <summary>Returns the Unix time before which a slice must have been last read to be overdue.</summary>
+    private static long GetLatestMs(long periodMs, long nowMs) =>
+        nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
 
     // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.
     private static long GetLastReadMs(SliceScrubTime read, long nowMs) =>

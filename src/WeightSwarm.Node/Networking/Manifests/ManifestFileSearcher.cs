@@ -21,16 +21,19 @@ internal sealed class ManifestFileSearcher(
     private const int MaxConcurrentFetches = 4;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
 
+    private readonly ManifestFileIndex _index = new(store);
+
     /// <summary>Searches the local manifests, and fetches the others only if there is no local match.</summary>
+    /// <param name="catalogue">All catalogue entries. The index forgets the manifests of any others.</param>
+    /// <param name="query">The files to find.</param>
+    /// <param name="cancellation">Cancels the search.</param>
     public async Task<ManifestSearchResult> FindAsync(
-        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
+        IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {
-        var lists = entries.ToLookup(entry => store.Read(entry.ManifestHash).Bytes is not null);
-        var localMatches =
-            lists[true].Select(entry => (entry, FilterFiles(store.Read(entry.ManifestHash).Bytes!, isWanted)))
-            .Where(found => !found.Item2.IsEmpty).ToImmutableArray();
-        if (!localMatches.IsEmpty || !lists[false].Any()) return new ManifestSearchResult(localMatches, 0);
-        return await FetchAndSearchAsync([.. lists[false]], isWanted, cancellation);
+        var (matches, absent) = _index.Find(catalogue, query, cancellation);
+        return matches.Count > 0 || absent.Count == 0
+            ? new ManifestSearchResult([.. matches], 0)
+            : await FetchAndSearchAsync(absent, query.Matches, cancellation);
     }
 
     /// <summary>Searches all manifests, local ones first and then the rest in order, for at most 15 seconds.</summary>
@@ -40,7 +43,7 @@ internal sealed class ManifestFileSearcher(
             [.. entries.OrderBy(entry => store.GetSize(entry.ManifestHash) is null)], isWanted, cancellation);
 
     private async Task<ManifestSearchResult> FetchAndSearchAsync(
-        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
+        List<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
         var found = new ConcurrentBag<(Entry, ImmutableArray<ManifestFile>)>();
         var read = 0;

@@ -49,7 +49,8 @@ internal sealed class SwarmCoreWorkQueue
 
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
-    /// persisted. The query's argument is null while the node has no network.
+    /// persisted. The query's argument is null while the node has no network. A slow query makes the node consider
+    /// itself overloaded, so use <see cref="GetSnapshotAsync"/> for work that grows with the catalogue.
     /// </summary>
     public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
@@ -62,6 +63,10 @@ internal sealed class SwarmCoreWorkQueue
     /// <exception cref="ControlException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
+
+    /// <summary>Takes a snapshot after all earlier items have been handled; null while there is no network.</summary>
+    public Task<SwarmSnapshot?> GetSnapshotAsync(CancellationToken cancellation) =>
+        QueryAsync(core => core?.Snapshot, cancellation);
 
     /// <summary>Whether the network's torrents are private; true until the network rules have arrived.</summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>

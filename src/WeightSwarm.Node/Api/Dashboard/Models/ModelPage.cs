@@ -14,14 +14,6 @@ internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
     NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
 {
-    /// <summary>
-    /// The data for a model's page that must be read on the swarm event loop's thread. <c>Handle</c> is how commands
-    /// refer to the model: its name (ORG/MODEL) if unique, otherwise a prefix of its info-hash. <c>Places</c> has all
-    /// nodes that hold or are fetching the model.
-    /// </summary>
-    private sealed record ModelPageSnapshot(
-        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<FailureDomainNodeGroup> Places);
-
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
         context, async cancellation => await ReadAsync($"{context.Request.RouteValues["model"]}", cancellation) with
         {
@@ -30,29 +22,26 @@ internal sealed class ModelPage(
 
     private async Task<DashboardPage> ReadAsync(string model, CancellationToken cancellation)
     {
-        var found = await inbox.QueryNetworkAsync(core =>
-        {
-            var view = ModelLookup.Find(core, model);
-            var (id, name) = (view.Entry.ModelId, view.Entry.Model);
-            var isUnique = ModelLookup.GetModels(core).Count(other => other.Entry.Model == name) == 1;
-            return new ModelPageSnapshot(
-                id, name, isUnique ? name : id.ToString()[..12], core.Self.ToString(),
-                FailureDomainNodeGroup.GroupNodes(
-                    core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
-        }, cancellation);
-        var id = found.Id.ToString();
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        var found = ModelLookup.Find(swarm, model);
+        var (view, id, name) = (swarm!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
+        // Commands refer to the model by its name if that is unique.
+        var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
+        var places = FailureDomainNodeGroup.GroupNodes(
+            view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
         var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
         var why = await planning.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
-        return new DashboardPage(found.Name, Html.Of($"""
+        return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies)}
-            {ModelHoldersSection.Render(why, show, found.Places, found.Self, copies)}
+            {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {RestoreInstructionsSection.Render(show, found.Handle)}
+            {RestoreInstructionsSection.Render(show, handle)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
-                [.. store.CopyHistory.GetHistory(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
+                [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
+                    .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
             {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             {ModelRequirementsSection.Render(show)}
