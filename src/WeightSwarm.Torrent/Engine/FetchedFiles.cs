@@ -8,7 +8,7 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
 {
     private readonly HashSet<TorrentFile> _admitted = [];
     private readonly List<TorrentFile> _waiting = [];
-    private long _budgetedBytes;
+    private long _budgetedBytes, _turnStartedAt;
 
     /// <summary>A file's range of pieces, and the size of its tree.</summary>
     private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
@@ -19,25 +19,31 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
     /// <summary>Whether any of the trees counts towards the budget. Thread-safe.</summary>
     public bool UsesBudget => Interlocked.Read(ref _budgetedBytes) > 0;
 
+    /// <summary>The time since the torrent first took from the budget. Thread-safe.</summary>
+    public TimeSpan TurnAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _turnStartedAt));
+
+    /// <summary>The first piece of the file that is next in line; null if none is waiting.</summary>
+    public int? NextWaitingPiece => _waiting.Count > 0 ? _waiting[0].Start : null;
+
     /// <summary>Whether all wanted pieces are in files that are waiting for the budget.</summary>
     public bool IsBlocked { get; private set; }
 
     /// <summary>Admits the files with wanted pieces, and clears the priorities of those that have to wait.</summary>
     /// <param name="priorities">One byte per piece.</param>
     /// <param name="isFetchingIn">Whether a range of pieces, given by start and end, has a wanted one.</param>
-    public void Admit(Span<byte> priorities, Func<int, int, bool> isFetchingIn)
+    /// <param name="firstPiece">Files are considered in order from this piece, wrapping around.</param>
+    public void Admit(Span<byte> priorities, Func<int, int, bool> isFetchingIn, int firstPiece)
     {
         if (owner.Stored is not { } stored) return;
+        List<TorrentFile> wanted = [];
+        for (var (index, start) = (0, 0); index < stored.FilePieces.Count; start += stored.FilePieces[index++])
+            if (start + stored.FilePieces[index] is var end && end > start && isFetchingIn(start, end))
+                wanted.Add(new TorrentFile(start, end, TorrentMemoryEstimate.ForTree(stored, index)));
         _waiting.Clear();
         var canFetch = false;
-        for (var (index, start) = (0, 0); index < stored.FilePieces.Count; start += stored.FilePieces[index++])
-        {
-            var end = start + stored.FilePieces[index];
-            if (end == start || !isFetchingIn(start, end)) continue;
-            var file = new TorrentFile(start, end, TorrentMemoryEstimate.ForTree(stored, index));
+        foreach (var file in wanted.OrderBy(file => file.Start < firstPiece))
             if (_admitted.Contains(file) || TryAdmit(file)) Any = canFetch = true;
             else _waiting.Add(file);
-        }
         foreach (var file in _waiting) priorities[file.Start..file.End].Clear();
         if (_waiting.Count == 0) budget.StopWaiting(owner);
         IsBlocked = _waiting.Count > 0 && !canFetch;
@@ -49,7 +55,7 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
     public long MeasureStaleTrees(Func<int, int, bool> isFetchingIn) =>
         _admitted.Sum(file => isFetchingIn(file.Start, file.End) ? 0 : file.TreeBytes);
 
-    /// <summary>Returns the trees' memory to the budget once libtorrent has dropped the torrent. Thread-safe.</summary>
+    /// <summary>Returns the trees' share of the budget. Idempotent and thread-safe.</summary>
     public void Release() => budget.Release(Interlocked.Exchange(ref _budgetedBytes, 0));
 
     private bool TryAdmit(TorrentFile file)
@@ -57,6 +63,7 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
         if (file.TreeBytes > limits.SmallTreeBytes)
         {
             if (!budget.TryTake(owner, file.TreeBytes)) return false;
+            if (!UsesBudget) Interlocked.Exchange(ref _turnStartedAt, limits.Time.GetTimestamp());
             Interlocked.Add(ref _budgetedBytes, file.TreeBytes);
         }
         return _admitted.Add(file);

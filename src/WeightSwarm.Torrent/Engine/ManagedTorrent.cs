@@ -23,12 +23,14 @@ internal sealed class ManagedTorrent
     private readonly List<IPEndPoint> _pendingPeers = [];
     private PieceRuns _priorities;
     // The verified pieces while the torrent is not loaded.
-    private PieceRuns _have;
+    private volatile PieceRuns _have;
     private volatile EngineTorrent? _loaded;
     private EngineTorrent? _unloading;
     private Task _unloaded = Task.CompletedTask;
     private NativeTorrent? _placeholder;
     private (long Downloaded, long Uploaded) _earlier;
+    // Where the search for files to fetch starts, so that each gets a turn at the tree budget.
+    private int _firstPiece;
     private int _flushes;
     private bool _isStarted, _isRemoved;
 
@@ -97,13 +99,16 @@ internal sealed class ManagedTorrent
         lock (_lock) return EnsureLoaded(requester) is not null;
     }
 
-    /// <summary>Loads an idle torrent that has something to serve. For libtorrent's network thread.</summary>
-    public void LoadForHandshake(IPAddress requester)
+    /// <summary>Whether the torrent is not loaded and has something to serve. Never blocks.</summary>
+    public bool IsWorthLoading => _loaded is null && _have.CountSet() > 0;
+
+    /// <summary>Loads an idle torrent from a .torrent that has just been read. For the network thread.</summary>
+    public void LoadForHandshake(IPAddress requester, byte[] metainfo)
     {
         if (!_lock.TryEnter(_networkThreadWait)) return;
         try
         {
-            if (_have.CountSet() > 0) EnsureLoaded(requester);
+            EnsureLoaded(requester, metainfo);
         }
         finally
         {
@@ -119,6 +124,7 @@ internal sealed class ManagedTorrent
             if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
                 || torrent.TryFreeze() is not { } have) return false;
             (_have, _loaded, _unloading) = (have, null, torrent);
+            _firstPiece = torrent.Fetched.NextWaitingPiece ?? _firstPiece;
             if (torrent.Fetched.UsesBudget) _table.Trees.StopWaiting(this);
             _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
             return true;
@@ -297,13 +303,13 @@ internal sealed class ManagedTorrent
         return new TorrentStatus(Key, state, "", 0, 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
     }
 
-    private EngineTorrent? EnsureLoaded(IPAddress? requester)
+    private EngineTorrent? EnsureLoaded(IPAddress? requester, byte[]? metainfo = null)
     {
         if (_loaded is not null || _unloading is not null || _isRemoved || !_isStarted || Stored is null)
             return _loaded;
         try
         {
-            Load(Stored!.Read(), checksFiles: false, requester);
+            Load(metainfo ?? Stored.Read(), checksFiles: false, requester);
         }
         catch (Exception error) when (error is IOException or TorrentEngineException or ObjectDisposedException)
         {
@@ -345,7 +351,7 @@ internal sealed class ManagedTorrent
     {
         var priorities = _priorities.ToBytes();
         if (IsFetchingIn(0, Pieces)) torrent.Usage.OnFetching();
-        torrent.Fetched.Admit(priorities, IsFetchingIn);
+        torrent.Fetched.Admit(priorities, IsFetchingIn, _firstPiece);
         return priorities;
     }
 

@@ -14,6 +14,10 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     // Multiples of the idle timeout: with peers, while a peer is awaited, and for one turn at the tree budget.
     private const int PeersFactor = 4, AwaitedFactor = 10, TurnFactor = 4;
 
+    // All transfers stop while the network thread waits for a .torrent, and a sleeping disk takes ten seconds.
+    private static readonly TimeSpan _handshakeReadTimeout = TimeSpan.FromSeconds(2);
+
+    private Task _handshakeRead = Task.CompletedTask;
     private bool _needsTrim;
 
     /// <summary>Whether there are so few torrents that all of them stay loaded.</summary>
@@ -26,8 +30,14 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// <summary>Handles a plaintext handshake for a torrent that is not loaded, on the network thread.</summary>
     public void OnHandshake(string infoHash, IPAddress requester)
     {
-        if (torrents.FindByInfoHash(infoHash) is { } torrent && HasRoomFor(requester))
-            torrent.LoadForHandshake(requester);
+        if (!_handshakeRead.IsCompleted || torrents.FindByInfoHash(infoHash) is not { IsWorthLoading: true } torrent
+            || !HasRoomFor(requester)) return;
+        var read = Task.Factory.StartNew(
+            torrent.Stored!.Read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _handshakeRead = read;
+        // After a timeout the disk is awake by the time that the peer tries again.
+        if (Task.WaitAny([read], _handshakeReadTimeout) == 0 && read.IsCompletedSuccessfully)
+            torrent.LoadForHandshake(requester, read.Result);
     }
 
     /// <summary>Runs one pass. Call about once a second, from one thread at a time.</summary>
@@ -41,6 +51,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
+        foreach (var torrent in loaded.Where(IsStuck)) torrent.Fetched.Release();
         foreach (var torrent in torrents.Trees.Waiting) torrent.RetryWaitingFiles();
         var (waiting, bytes) = (torrents.Trees.Waiting, loaded.Sum(torrent => torrent.Owner.Bytes));
         foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.Quiet))
@@ -62,6 +73,14 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         return all < limits.HardBytes && own < limits.PerAddressBytes;
     }
 
+    /// <summary>
+    /// Whether a torrent cannot be unloaded because its disk is full or hangs. It must not keep the tree budget, which
+    /// would stop fetches to every other disk.
+    /// </summary>
+    private bool IsStuck(EngineTorrent torrent) => torrent.Fetched.UsesBudget && (torrent.Error.Length > 0
+        || torrent.Usage.TurnEndedAt is { } ended
+        && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
+
     private bool TryUnload(EngineTorrent torrent, ManagedTorrent[] waiting, bool isTight)
     {
         var (owner, usage) = (torrent.Owner, torrent.Usage);
@@ -69,15 +88,19 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         var isFetching = (torrent.Fetched.Any || waiting.Contains(owner)) && owner.IsFetching;
         if (isFetching) usage.OnFetching();
         var isInTheWay = waiting.Length > 0 && torrent.Fetched.UsesBudget;
+        if (!isInTheWay) usage.TurnEndedAt = null;
         if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
             return false;
         var status = owner.GetStatus();
         usage.OnStatus(status);
+        var turn = torrent.Fetched.TurnAge;
+        var isTurnOver = isInTheWay && (stale > limits.SmallTreeBytes
+            || turn >= limits.IdleTimeout && usage.Quiet >= limits.IdleTimeout
+            || turn >= limits.IdleTimeout * TurnFactor && waiting.Any(other => other != owner));
+        if (isTurnOver) usage.TurnEndedAt ??= limits.Time.GetTimestamp();
         // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
-        var mustFreeTrees = stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout)
-            || isInTheWay && (stale > limits.SmallTreeBytes || waiting.Any(other => other != owner)
-                && (usage.Quiet >= limits.IdleTimeout || usage.Age >= limits.IdleTimeout * TurnFactor));
-        if (mustFreeTrees) return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
+        if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
+            return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
         var timeout = isTight ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
             : usage.AwaitsPeer ? limits.IdleTimeout * AwaitedFactor
             : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;

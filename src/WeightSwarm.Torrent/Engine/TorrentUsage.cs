@@ -5,7 +5,6 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>When and for whom a loaded torrent was last used, which decides when to unload it.</summary>
 internal sealed class TorrentUsage(TimeProvider time)
 {
-    private readonly long _loadedAt = time.GetTimestamp();
     private long _activeAt = time.GetTimestamp(), _fetchingAt = time.GetTimestamp(), _transferred;
 
     /// <summary>The address of the peer for which the torrent was loaded; null if it was not for a peer.</summary>
@@ -14,8 +13,8 @@ internal sealed class TorrentUsage(TimeProvider time)
     /// <summary>Whether a peer is expected to dial again, which may take it a few minutes.</summary>
     public bool AwaitsPeer { get; set; }
 
-    /// <summary>The time since the torrent was loaded.</summary>
-    public TimeSpan Age => time.GetElapsedTime(_loadedAt);
+    /// <summary>The timestamp at which its turn at the tree budget ended; null if it has not.</summary>
+    public long? TurnEndedAt { get; set; }
 
     /// <summary>The time since the last transfer or request.</summary>
     public TimeSpan Quiet => time.GetElapsedTime(Volatile.Read(ref _activeAt));

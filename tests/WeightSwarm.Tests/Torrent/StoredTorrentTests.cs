@@ -166,26 +166,47 @@ public sealed class StoredTorrentTests : IAsyncLifetime
     [Fact]
     public async Task Fetch_MerkleTreesThatDoNotFitTogether_TakeTurnsEvenIfTheFirstHasNoSource()
     {
-        var node = await StartHolderAsync(limits => limits with { TreeBytes = 1, SmallTreeBytes = 0 });
-        var stuck = TestTorrent.Typical(seed: 35, "stuck");
-        var source = await StartSourceAsync(_torrent);
+        var node = await StartHolderAsync(OneTreeAtATime);
+        var (stuck, wanted) = (CreateTwoFiles(seed: 1), CreateTwoFiles(seed: 2));
+        var source = await StartSourceAsync(wanted);
         await node.AddAndCheckAsync(Describe(stuck, "node") with { PiecePriorities = Want(stuck, ..) });
-        await node.AddAndCheckAsync(Describe(_torrent, "node") with { PiecePriorities = Want(_torrent, ..) });
-        var engine = (LibtorrentEngine)node.Engine;
+        await node.AddAndCheckAsync(Describe(wanted, "node") with { PiecePriorities = Want(wanted, ..) });
+        Assert.Equal(0, await CountRequestedAsync(node, wanted));
 
-        // Only config.json has a single piece, and so no tree.
-        Assert.Equal(1, (await engine.GetPiecePrioritiesAsync(_torrent.Key, default))!.Count(value => value > 0));
-        await Eventually.True(
-            async () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                await engine.ConnectPeerAsync(_torrent.Key, source.Address, default);
-                return node.Verified(_torrent.Key).Count == _torrent.Pieces;
-            },
-            _timeout, () => $"{node.Verified(_torrent.Key).Count} pieces have arrived");
+        await FetchInTurnsAsync(node, source, wanted, wanted.Pieces);
 
-        await engine.FlushAsync(_torrent.Key, default);
-        AssertSameFiles(_torrent, "node");
+        await node.Engine.FlushAsync(wanted.Key, default);
+        AssertSameFiles(wanted, "node");
+    }
+
+    [Fact]
+    public async Task Fetch_FileWithoutASource_DoesNotBlockTheNextFileOfItsTorrent()
+    {
+        var (node, torrent) = (await StartHolderAsync(OneTreeAtATime), CreateTwoFiles(seed: 1));
+        var source = await StartSourceAsync(torrent, missing: "a");
+        await node.AddAndCheckAsync(Describe(torrent, "node") with { PiecePriorities = Want(torrent, ..) });
+
+        await FetchInTurnsAsync(node, source, torrent, torrent.Pieces / 2);
+
+        Assert.Equal(Enumerable.Range(torrent.Pieces / 2, torrent.Pieces / 2), node.Verified(torrent.Key).Order());
+    }
+
+    [Fact]
+    public async Task Fetch_StoppedByAWriteError_LetsOtherFetchesHaveTheTreeBudget()
+    {
+        var node = await StartHolderAsync(OneTreeAtATime);
+        var (failing, next) = (CreateTwoFiles(seed: 1), CreateTwoFiles(seed: 2));
+        var source = await StartSourceAsync(failing);
+        await node.AddAndCheckAsync(Describe(failing, "node") with { PiecePriorities = Want(failing, ..) });
+        Directory.CreateDirectory(failing.GetPath(_folder.Make("node"), "a"));
+        await node.Engine.ConnectPeerAsync(failing.Key, source.Address, default);
+        await node.WaitForAsync<TorrentFileError>("a file error");
+        await node.Engine.SetPiecePrioritiesAsync(failing.Key, Want(failing, ..0), default);
+        await node.AddAndCheckAsync(Describe(next, "node") with { PiecePriorities = Want(next, ..) });
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(next.Pieces / 2, await CountRequestedAsync(node, next));
     }
 
     [Fact]
@@ -217,6 +238,16 @@ public sealed class StoredTorrentTests : IAsyncLifetime
 
     private static int CountLoaded(EngineProbe probe) => ((LibtorrentEngine)probe.Engine).CountLoaded();
 
+    private static TorrentMemoryLimits OneTreeAtATime(TorrentMemoryLimits limits) =>
+        limits with { TreeBytes = 1, SmallTreeBytes = 0 };
+
+    private static TestTorrent CreateTwoFiles(int seed) =>
+        TestTorrent.Create(seed, $"model-{seed}", 1 << 15, ("a", 1 << 17), ("b", 1 << 17));
+
+    private static async Task<int> CountRequestedAsync(EngineProbe node, TestTorrent torrent) =>
+        (await ((LibtorrentEngine)node.Engine).GetPiecePrioritiesAsync(torrent.Key, default))!
+            .Count(value => value > 0);
+
     private static byte[] Want(TestTorrent torrent, Range pieces)
     {
         var priorities = new byte[torrent.Pieces];
@@ -239,9 +270,10 @@ public sealed class StoredTorrentTests : IAsyncLifetime
         return _probes[^1];
     }
 
-    private async Task<EngineProbe> StartSourceAsync(TestTorrent torrent)
+    private async Task<EngineProbe> StartSourceAsync(TestTorrent torrent, string? missing = null)
     {
         torrent.WriteTo(_folder.Make("source"));
+        if (missing is not null) File.Delete(torrent.GetPath(_folder.Make("source"), missing));
         var source = await StartPeerAsync();
         await source.AddAndCheckAsync(
             new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = _folder.Make("source"), ReadOnly = true });
@@ -285,6 +317,16 @@ public sealed class StoredTorrentTests : IAsyncLifetime
         await peer.Engine.FlushAsync(torrent.Key, default);
         AssertSameFiles(torrent, "peer");
     }
+
+    private Task FetchInTurnsAsync(EngineProbe node, EngineProbe source, TestTorrent torrent, int pieces) =>
+        Eventually.True(
+            async () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                await node.Engine.ConnectPeerAsync(torrent.Key, source.Address, default);
+                return node.Verified(torrent.Key).Count == pieces;
+            },
+            _timeout, () => $"{node.Verified(torrent.Key).Count} pieces have arrived");
 
     private Task TickUntilAsync(Func<bool> condition, TimeSpan step) => Eventually.True(
         () =>

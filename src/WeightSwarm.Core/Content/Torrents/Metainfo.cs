@@ -86,6 +86,9 @@ public sealed class Metainfo
     /// </summary>
     public Metainfo WithoutHashes(Func<Metainfo> load) => new(this, load);
 
+    /// <summary>Returns this metainfo with its piece hashes in memory, so that using them cannot fail.</summary>
+    public Metainfo WithHashes() => _load?.Invoke() ?? this;
+
     /// <summary>Returns a piece's 20-byte SHA-1, over <see cref="GetPieceV1Bytes"/> bytes; empty if v2 only.</summary>
     public ReadOnlySpan<byte> GetPieceHashV1(int piece) =>
         IsHybrid ? Hashes.PiecesV1.Span.Slice(piece * 20, 20) : default;

@@ -7,6 +7,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -43,18 +44,17 @@ internal sealed partial class DownloadOriginMonitor(
     {
         if (_schedule.TakeNextTask(view, clock.Now) is not { } task) return;
         var (entry, finding) = (task.Model.Entry, task.Own);
-        if (task.IsCheck && !gate.IsPaused && held.GetContent(entry.ModelId) is { } content)
-        {
-            var result = await ProbeAsync(task.Place, content, view.Policy.Timings, stopping);
+        if (task.IsCheck && !gate.IsPaused && held.GetContent(entry.ModelId) is { } content
+            && await ProbeAsync(task.Place, content, view.Policy.Timings, stopping) is { } result)
             finding = _schedule.OnChecked(task, result.State, result.Detail, view.Policy.Timings, clock.Now);
-        }
         if (finding is null) return;
         if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
             LogChanged(entry.Model, task.Place.Files.Host, finding.State, finding.Detail);
         inbox.Post(new CoreInput.OriginSeen(entry.ModelId, finding));
     }
 
-    private async Task<OriginProbeResult> ProbeAsync(
+    /// <summary>Checks an origin; null if this node lacks the hashes to judge its reply.</summary>
+    private async Task<OriginProbeResult?> ProbeAsync(
         DownloadOriginLocation place, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
     {
         using var deadline = new CancellationTokenSource(
@@ -72,6 +72,10 @@ internal sealed partial class DownloadOriginMonitor(
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
             return new OriginProbeResult(DownloadOriginState.Unreachable);
+        }
+        catch (PieceHashesUnavailableException)
+        {
+            return null;
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
         {

@@ -53,7 +53,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     private Metainfo Load(Hash256 hash)
     {
         if (Find(hash) is { } cached) return cached;
-        var read = store.Read(hash);
+        var read = Read(hash);
         if (read.Bytes is not { } bytes)
             throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
         var parsed = _isValid.GetValueOrDefault(hash) ? Metainfo.ParseTrusted(bytes) : Metainfo.Parse(bytes);
@@ -67,6 +67,19 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
                 _cached.RemoveAt(_cached.Count - 1);
         }
         return metainfo;
+    }
+
+    private ContentReadResult Read(Hash256 hash)
+    {
+        try
+        {
+            return store.Read(hash);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The file is corrupt, and could not be moved to the quarantine folder.
+            throw Fail(hash, e.Message, e);
+        }
     }
 
     private Metainfo? Find(Hash256 hash)

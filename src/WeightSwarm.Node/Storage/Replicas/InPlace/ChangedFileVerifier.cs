@@ -52,7 +52,7 @@ internal sealed partial class ChangedFileVerifier(
             await previous;
             using var thread = new DiskReaderThread("reverify", idle: false);
             var same = await thread.RunAsync(() => FindSame(content, key, stamps, stopping));
-            return new Completed(key, content.Entry.Model, same, [.. stamps.Except(same)]);
+            return new Completed(key, content.Entry.Model, same ?? [], same is null ? [] : [.. stamps.Except(same)]);
         }
     }
 
@@ -70,9 +70,19 @@ internal sealed partial class ChangedFileVerifier(
         LogUnchanged(completed.Model, same.Count, key.Folder);
     }
 
-    private List<InPlaceFileStamp> FindSame(
+    /// <summary>Returns the files that match the model; null, after a pause, if that cannot be decided now.</summary>
+    private List<InPlaceFileStamp>? FindSame(
         ValidatedModelMetadata content, LocalModelKey key, List<InPlaceFileStamp> stamps, CancellationToken stopping)
     {
+        try
+        {
+            content = content with { Metainfo = content.Metainfo.WithHashes() };
+        }
+        catch (PieceHashesUnavailableException)
+        {
+            stopping.WaitHandle.WaitOne(_retryDelay);
+            return null;
+        }
         var model = new StoredModelSnapshot(
             key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), key.Folder, SliceSet.Empty,
             SliceSet.Empty, SliceSet.Empty);

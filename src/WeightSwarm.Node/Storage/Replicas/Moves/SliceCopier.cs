@@ -19,12 +19,12 @@ internal sealed class SliceCopier(
     /// <summary>
     /// Copies the pieces that the target lacks, and syncs them. False if the source lacks some too.
     /// </summary>
-    /// <exception cref="IOException">The target cannot be written.</exception>
+    /// <exception cref="IOException">The target cannot be written, or the piece hashes cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     /// <exception cref="OperationCanceledException">The copy is no longer wanted.</exception>
     public bool Copy(int slice)
     {
-        var metainfo = source.Content.Metainfo;
+        var metainfo = source.Content.Metainfo.WithHashes();
         var (from, to) =
             (new PieceSourceFolder(source.Root, source.Files), new PieceSourceFolder(target.Root, target.Files));
         var (isBegun, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);

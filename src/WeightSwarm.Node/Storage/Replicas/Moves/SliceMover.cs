@@ -161,14 +161,15 @@ internal sealed partial class SliceMover(
                 var isServed = servedByTarget.Contains(slice);
                 if (!isServed && !copier.Copy(slice)) return End(slice, error: null);
                 if (copier.VerifyTarget(slice, reader) is { } bad)
-                    return isServed ? End(slice, error: null) : End(corrupt: null, new IOException(bad.Detail));
+                    return bad.Fault == PieceFault.NoHash ? End(corrupt: null, error: null)
+                        : isServed ? End(slice, error: null) : End(corrupt: null, new IOException(bad.Detail));
                 verified.Add(slice);
             }
             return End(corrupt: null, error: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
         {
-            return End(corrupt: null, e is OperationCanceledException ? null : e);
+            return End(corrupt: null, e is OperationCanceledException or PieceHashesUnavailableException ? null : e);
         }
     }
 

@@ -67,6 +67,17 @@ public sealed class StoredHashesTests : IAsyncDisposable
     }
 
     [Fact]
+    public void CorruptTorrentThatCannotBeQuarantined_IsStillReportedAsUnavailable()
+    {
+        var metainfo = _rig.Store.Content.Metainfos.ReadDetached(_rig.Content.Entry.MetainfoHash)!;
+        File.WriteAllText(TorrentPath, "rot");
+        File.WriteAllText(_rig.At("state/quarantine"), "not a folder");
+
+        Assert.Throws<PieceHashesUnavailableException>(metainfo.WithHashes);
+        Assert.Single(_rig.Store.Content.Metainfos.TakeFailed());
+    }
+
+    [Fact]
     public async Task HasAllFiles_NeedsOnlyTheBytesOfHeldSlices()
     {
         await _rig.HoldAsync(0);
