@@ -359,7 +359,4 @@ public sealed class SwarmCore
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
     /// <summary>Number of fetch progress challenges since startup, and how many were answered correctly.</summary>
     public (long Challenges, long Shown) ProgressChallenges => _parts.Progress.Count;
-    /// <summary>Determines which replicas were audited recently; null until the network rules are received.</summary>
-    public AuditFreshnessEvaluator? AuditFreshness => View is not { } view ? null
-        : new AuditFreshnessEvaluator(view, Audits, auditor => AuditReportCodec.Find(_parts.Records, auditor), Now);
 }
