@@ -11,34 +11,34 @@ internal static class ScrubStatusMapper
     /// Maps the verification state of each model with stored, possibly corrupt or under-repair parts.
     /// </summary>
     public static IEnumerable<ModelReadInfo> MapAll(IStoredModelSource models, ScrubProgressTracker scrub) =>
-        Map(models.List(), scrub);
+        Map(models.List(), scrub, only: null);
 
     /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
     public static ModelReadInfo? Map(IStoredModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
-        Map(models.List().Where(stored => stored.Key.Model == model), scrub).FirstOrDefault();
+        Map(models.List().Where(stored => stored.Key.Model == model), scrub, model).FirstOrDefault();
 
-    private static IEnumerable<ModelReadInfo> Map(IEnumerable<StoredModelSnapshot> models, ScrubProgressTracker scrub)
+    private static IEnumerable<ModelReadInfo> Map(
+        IEnumerable<StoredModelSnapshot> models, ScrubProgressTracker scrub, Hash256? only)
     {
-        var stored = models.Where(model => !model.IsEmpty).ToList();
-        if (stored.Count == 0) return [];
-        var reads = GroupByFolder(scrub.GetReadTimes());
-        return stored.Select(model => Map(model, reads.GetValueOrDefault(model.Key) ?? []))
-            .GroupBy(info => info.InfoHashV2, (_, folders) => folders.Aggregate(Combine))
+        var folders = models.Where(model => !model.IsEmpty).ToDictionary(model => model.Key, m => new Folder(m));
+        (LocalModelKey? Key, Folder? Folder) current = default;
+        scrub.VisitReadTimes(only, read =>
+        {
+            // This saves hashing the folder's path for each slice.
+            if (!ReferenceEquals(current.Key, read.Key)) current = (read.Key, folders.GetValueOrDefault(read.Key));
+            if (current.Folder is { } folder && folder.Model.Held.Contains(read.Slice))
+                folder.OldestMs = Math.Min(
+                    folder.OldestMs ?? long.MaxValue, Math.Max(read.VerifiedMs, read.ReadMs ?? 0));
+        });
+        return folders.Values.Select(folder => Map(folder.Model, folder.OldestMs ?? 0))
+            .GroupBy(info => info.InfoHashV2, (_, infos) => infos.Aggregate(Combine))
             .OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
-    // The reads of a folder are consecutive, which saves hashing its path for each slice.
-    private static Dictionary<LocalModelKey, List<SliceScrubTime>> GroupByFolder(IReadOnlyList<SliceScrubTime> reads)
+    private sealed record Folder(StoredModelSnapshot Model)
     {
-        Dictionary<LocalModelKey, List<SliceScrubTime>> groups = [];
-        List<SliceScrubTime>? group = null;
-        foreach (var read in reads)
-        {
-            if ((group is null || group[0].Key != read.Key) && !groups.TryGetValue(read.Key, out group))
-                groups[read.Key] = group = [];
-            group.Add(read);
-        }
-        return groups;
+        /// <summary>When the least recently read slice was read, in Unix milliseconds; null if none is held.</summary>
+        public long? OldestMs { get; set; }
     }
 
     /// <summary>Combines the figures of two folders of one model.</summary>
@@ -49,14 +49,13 @@ internal static class ScrubStatusMapper
         ReadMs = one.Slices == 0 ? other.ReadMs : other.Slices == 0 ? one.ReadMs : Math.Min(one.ReadMs, other.ReadMs),
     };
 
-    private static ModelReadInfo Map(StoredModelSnapshot model, IEnumerable<SliceScrubTime> reads) => new()
+    private static ModelReadInfo Map(StoredModelSnapshot model, long oldestMs) => new()
     {
         Name = model.Content.Entry.Model,
         Revision = model.Content.Entry.Revision,
         InfoHashV2 = model.Key.Model.ToString(),
         Slices = (uint)model.Held.Count,
         SlicesDoubted = (uint)(model.Suspect.Count + model.Repairing.Count),
-        ReadMs = (ulong)reads.Where(read => model.Held.Contains(read.Slice))
-            .Select(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)).DefaultIfEmpty(0).Min(),
+        ReadMs = (ulong)oldestMs,
     };
 }

@@ -84,10 +84,10 @@ internal sealed class MetricsCollector(
 
     private void AddChecks(PrometheusTextBuilder page)
     {
-        var reads = scrub.GetReadTimes();
-        page.Add(MetricDefinitions.LastCheck, reads.Select(read => read.ReadMs ?? 0).DefaultIfEmpty(0).Max() / 1000);
-        if (reads.Count > 0)
-            page.Add(
-                MetricDefinitions.OldestCheck, reads.Min(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)) / 1000);
+        var (lastMs, oldestMs) = (0L, long.MaxValue);
+        scrub.VisitReadTimes(model: null, read => (lastMs, oldestMs) = (
+            Math.Max(lastMs, read.ReadMs ?? 0), Math.Min(oldestMs, Math.Max(read.VerifiedMs, read.ReadMs ?? 0))));
+        page.Add(MetricDefinitions.LastCheck, lastMs / 1000);
+        if (oldestMs != long.MaxValue) page.Add(MetricDefinitions.OldestCheck, oldestMs / 1000);
     }
 }

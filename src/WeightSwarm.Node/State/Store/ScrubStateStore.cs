@@ -37,14 +37,34 @@ internal sealed class ScrubStateStore
     public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
 
     /// <summary>Lists every verified model slice with the time it was last scrubbed.</summary>
-    public IReadOnlyList<SliceScrubTime> ListReadTimes() => _database.Read(session => session.Query(
-        "SELECT m.model, m.folder, s.slice, s.verified_ms, r.read_ms FROM local_slice s " +
-        "JOIN local_model m ON m.id = s.local_model " +
-        "LEFT JOIN scrub_read r ON r.local_model = s.local_model AND r.slice = s.slice " +
-        "ORDER BY m.model, m.folder, s.slice",
-        row => new SliceScrubTime(
-            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
-            row.IsDBNull(4) ? null : row.GetInt64(4))));
+    public IReadOnlyList<SliceScrubTime> ListReadTimes()
+    {
+        List<SliceScrubTime> reads = [];
+        VisitReadTimes(model: null, reads.Add);
+        return reads;
+    }
+
+    /// <summary>
+    /// Visits the verified slices of one model, or of all if it is null. The slices of a folder are consecutive and
+    /// share one key object. The database is locked meanwhile.
+    /// </summary>
+    public void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
+    {
+        (long Row, LocalModelKey? Key) folder = default;
+        _database.Read(session => session.Visit(
+            "SELECT m.id, m.model, m.folder, s.slice, s.verified_ms, ifnull(r.read_ms, -1) FROM local_model m " +
+            "JOIN local_slice s ON m.id = s.local_model " +
+            "LEFT JOIN scrub_read r ON r.local_model = s.local_model AND r.slice = s.slice " +
+            (model is null ? "" : "WHERE m.model = $model ") + "ORDER BY m.model, m.folder, s.slice",
+            row =>
+            {
+                if (folder.Key is null || folder.Row != row.GetInt64(0))
+                    folder = (row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)));
+                visit(new SliceScrubTime(
+                    folder.Key, row.GetInt32(3), row.GetInt64(4), row.GetInt64(5) is not -1 and var ms ? ms : null));
+            },
+            ("$model", model?.ToArray())));
+    }
 
     public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +

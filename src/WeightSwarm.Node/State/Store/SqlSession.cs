@@ -46,10 +46,18 @@ internal sealed class SqlSession(SqliteConnection connection)
     internal List<T> Query<T>(
         string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
     {
+        var rows = new List<T>();
+        Visit(sql, row => rows.Add(map(row)), values);
+        return rows;
+    }
+
+    /// <summary>Runs a query without collecting its rows, and returns their number.</summary>
+    internal int Visit(string sql, Action<SqliteDataReader> visit, params (string Name, object? Value)[] values)
+    {
         using var command = Prepare(sql, values);
         using var reader = command.ExecuteReader();
-        var rows = new List<T>();
-        while (reader.Read()) rows.Add(map(reader));
+        var rows = 0;
+        for (; reader.Read(); rows++) visit(reader);
         return rows;
     }
 

@@ -20,12 +20,20 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
     /// <summary>Returns every verified slice with the time of its last read.</summary>
     public IReadOnlyList<SliceScrubTime> GetReadTimes()
     {
+        List<SliceScrubTime> reads = [];
+        VisitReadTimes(model: null, reads.Add);
+        return reads;
+    }
+
+    /// <inheritdoc cref="ScrubStateStore.VisitReadTimes"/>
+    public void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
+    {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         lock (_lock)
-            return [.. store.ListReadTimes().Select(read =>
-                _finished.TryGetValue((read.Key, read.Slice), out var ms)
+            store.VisitReadTimes(model, read => visit(
+                _finished.Count > 0 && _finished.TryGetValue((read.Key, read.Slice), out var ms)
                 && (ms > (read.ReadMs ?? 0) || read.ReadMs > nowMs)
-                    ? read with { ReadMs = ms } : read)];
+                    ? read with { ReadMs = ms } : read));
     }
 
     /// <summary>Returns where an earlier read of the slice stopped; null to start from its beginning.</summary>
