@@ -44,7 +44,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private readonly ReplicaLoop _loop;
     private bool _started;
 
-    /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes, and optionally another engine.</summary>
+    /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes.</summary>
     public ReplicaRig(long quota = 10_000_000, ITorrentEngineFactory? engines = null)
     {
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
