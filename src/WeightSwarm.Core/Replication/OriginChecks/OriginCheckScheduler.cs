@@ -38,14 +38,19 @@ public sealed class OriginCheckScheduler
     public OriginCheckTask? TakeNextTask(SwarmView view, Instant now)
     {
         var (first, firstMs, isCheck) = ((ModelReplicationSnapshot?)null, now.MonotonicMs + 1, false);
+        var held = 0;
         foreach (var model in view.Watched)
         {
+            if (!IsHeld(view, model)) continue;
+            held++;
             if (FindWatch(view, model) is not { } watch) continue;
             var own = FindOwnResult(view, model);
             var checkMs = GetCheckDueMs(view, model, watch, own, now);
             var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(watch, view.Policy.Timings));
             if (dueMs < firstMs) (first, firstMs, isCheck) = (model, dueMs, checkMs <= now.MonotonicMs);
         }
+        // Every held model has a watch, so any others belong to models that were released or withdrawn.
+        if (_watches.Count > held) ForgetUnheld(view);
         if (first is null) return null;
         var taken = _watches[first.Entry.ModelId];
         taken.ReportedMs = now.MonotonicMs;
@@ -73,15 +78,16 @@ public sealed class OriginCheckScheduler
         return new DownloadOriginCheckResult(state, detail, sinceMs, now.UnixMs);
     }
 
-    /// <summary>Returns a model's schedule; null, after resetting it, if this node does not check the model.</summary>
+    private void ForgetUnheld(SwarmView view)
+    {
+        var held = view.Watched.Where(model => IsHeld(view, model)).Select(model => model.Entry.ModelId);
+        foreach (var id in _watches.Keys.Except(held).ToList()) _watches.Remove(id);
+    }
+
+    /// <summary>Returns a held model's schedule; null, after resetting it, if this node does not check it.</summary>
     private Watch? FindWatch(SwarmView view, ModelReplicationSnapshot model)
     {
         var (entry, watchers) = (model.Entry, model.Origin.Watchers);
-        if (!IsHeld(view, model))
-        {
-            _watches.Remove(entry.ModelId);
-            return null;
-        }
         if (!_watches.TryGetValue(entry.ModelId, out var watch))
             _watches[entry.ModelId] = watch = new Watch(DownloadOriginVerdict.ComputeScore(entry.ModelId, view.Self));
         if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))

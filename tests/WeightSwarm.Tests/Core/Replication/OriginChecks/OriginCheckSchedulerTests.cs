@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Protocol.Records;
 
@@ -19,6 +20,20 @@ public sealed class OriginCheckSchedulerTests
         var gaps = checks.SelectMany(times => times.Zip(times.Skip(1), (first, next) => next - first)).ToList();
         Assert.All(gaps, gap => Assert.InRange(gap, 6 * Day, 8 * Day + Hour));
         Assert.True(gaps.Distinct().Count() >= 10, $"the intervals have too little jitter: {string.Join(' ', gaps)}");
+    }
+
+    [Fact]
+    public void WithdrawnModel_IsForgotten()
+    {
+        var (model, scheduler) = (new WatchedModel(holders: 1), new OriginCheckScheduler());
+        var view = model.View with { Self = model.Holders[0].Id };
+        var (timings, now) = (view.Policy.Timings, model.Now.Plus(Day));
+        scheduler.TakeNextTask(view, model.Now);
+        // A remembered model would now wait a day for its next check.
+        scheduler.OnChecked(scheduler.TakeNextTask(view, now)!, DownloadOriginState.Unknown, "", timings, now);
+        Assert.Null(scheduler.TakeNextTask(view with { Models = [] }, now));
+        scheduler.TakeNextTask(view, now);
+        Assert.NotNull(scheduler.TakeNextTask(view, now.Plus(timings.OriginStepMs)));
     }
 
     [Fact]
