@@ -11,8 +11,26 @@ internal static class FileSizeCheck
     /// </summary>
     public const int MaxFrequentFiles = 1_000;
 
-    /// <summary>Returns the number of files that a check of the model examines.</summary>
-    public static int CountFiles(StoredModelSnapshot model) => model.Files.All.Count(file => IsHeld(model, file));
+    /// <summary>
+    /// Selects up to <see cref="MaxFrequentFiles"/> held files: one of each model, with the donations taking turns,
+    /// then a second, and so on. The same models always yield the same files, which keeps their inodes cached.
+    /// </summary>
+    public static List<(StoredModelSnapshot Model, ModelDiskFile File)> SelectSample(
+        IEnumerable<StoredModelSnapshot> models) =>
+    [
+        .. models.OrderBy(model => model.Key.Model).ThenBy(model => model.Key.Folder, StringComparer.Ordinal)
+            .GroupBy(model => model.Donation)
+            .SelectMany(donation => donation.SelectMany((model, modelRank) => model.Files.All
+                .Where(file => IsHeld(model, file))
+                // Neighbouring files are likely to be on the same member of a pool.
+                .OrderBy(file => SplitMix64.Mix((ulong)file.FirstPiece))
+                .Select((file, fileRank) => (Rank: (fileRank, modelRank), Item: (model, file)))))
+            .OrderBy(each => each.Rank).Take(MaxFrequentFiles).Select(each => each.Item),
+    ];
+
+    /// <summary>Whether a held piece of the file is missing.</summary>
+    public static bool IsAbsent(StoredModelSnapshot model, ModelDiskFile file, IScrubReader reader) =>
+        FindAbsent(model, file, reader).Any();
 
     /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
     public static IReadOnlyList<SliceVerificationResult> FindAbsent(StoredModelSnapshot model, IScrubReader reader)

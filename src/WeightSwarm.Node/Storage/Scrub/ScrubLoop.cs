@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -30,7 +31,7 @@ internal sealed partial class ScrubLoop(
     private Dictionary<LocalModelKey, StoredModelSnapshot> _surveyed = [];
     private long? _surveyedMs, _runMs;
     private long _urgentRequests;
-    private int _files;
+    private List<(StoredModelSnapshot Model, ModelDiskFile File)>? _sample;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -72,7 +73,7 @@ internal sealed partial class ScrubLoop(
 
     /// <summary>
     /// Refreshes the list of slices to read, and reports missing and truncated files. While nothing changes between two
-    /// daily runs, this uses neither the database nor, beyond <see cref="FileSizeCheck.MaxFrequentFiles"/>, the files.
+    /// daily runs, this leaves the database alone and checks only a sample of the files, unless one of those is absent.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, Timings timings)
     {
@@ -80,13 +81,14 @@ internal sealed partial class ScrubLoop(
         var (isNewRun, requests) = (runMs != _runMs, store.UrgentRequests);
         var models = await thread.RunAsync(ListAvailableModels);
         var hasChanged = models.Count != _surveyed.Count || !models.All(m => IsUnchanged(m.Model));
-        if (hasChanged) _files = models.Sum(m => FileSizeCheck.CountFiles(m.Model));
-        var checksAll = isNewRun || _files <= FileSizeCheck.MaxFrequentFiles;
+        if (hasChanged || _sample is null) _sample = FileSizeCheck.SelectSample(models.Select(m => m.Model));
+        var checksAll = isNewRun
+            || await thread.RunAsync(() => _sample.Exists(s => FileSizeCheck.IsAbsent(s.Model, s.File, _reader)));
         var hasAbsent = await ReportAbsentAsync(
-            thread, [.. models.Select(m => m.Model).Where(model => checksAll || !_surveyed.ContainsKey(model.Key))]);
+            thread, [.. models.Select(m => m.Model).Where(model => checksAll || IsNew(model))]);
         if (!isNewRun && !hasChanged && !hasAbsent && requests == _urgentRequests && _surveyedMs is not null
             && _lanes.Count == 0) return;
-        if (hasAbsent) models = await thread.RunAsync(ListAvailableModels);
+        if (hasAbsent) (models, _sample) = (await thread.RunAsync(ListAvailableModels), null);
         if (isNewRun) _volumes.Clear();
         (_runMs, _urgentRequests) = (runMs, requests);
         _surveyed = models.ToDictionary(m => m.Model.Key, m => m.Model);
@@ -94,7 +96,11 @@ internal sealed partial class ScrubLoop(
             runMs, timings);
     }
 
-    private bool IsUnchanged(StoredModelSnapshot model) => _surveyed.TryGetValue(model.Key, out var before)
+    /// <summary>Whether a model was loaded since the last survey. Each loading creates a new layout.</summary>
+    private bool IsNew(StoredModelSnapshot model) =>
+        !ReferenceEquals(_surveyed.GetValueOrDefault(model.Key)?.Files, model.Files);
+
+    private bool IsUnchanged(StoredModelSnapshot model) => !IsNew(model) && _surveyed[model.Key] is var before
         && before.Held.Equals(model.Held) && before.Suspect.Equals(model.Suspect) && before.Repairs == model.Repairs;
 
     private async Task<bool> ReportAbsentAsync(DiskReaderThread thread, List<StoredModelSnapshot> models)

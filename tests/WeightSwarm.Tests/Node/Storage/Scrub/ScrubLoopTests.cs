@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -122,21 +123,40 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.InRange(_reader.Stats, 60 * ScrubbedModel.Files.Length, 61 * ScrubbedModel.Files.Length);
     }
 
-    [Fact]
-    public async Task ManyFiles_AreCheckedAtTheStart_AndThenOnceADay()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ManyFiles_AreSampled_AndAllCheckedOnceADayOrWhenReloaded(bool reloads)
     {
-        StartJustAfterARun();
-        var (model, second) = (_holder.Models[0], SliceSet.Create([1]));
-        for (var n = 0; n < FileSizeCheck.MaxFrequentFiles / ScrubbedModel.Files.Length; n++)
-        {
-            _holder.Models.Add(model with { Key = model.Key with { Folder = _disk.At($"m{n}") }, Held = second });
-            _store.Models.Add(_holder.Models[^1].Key, null, []);
-            _store.Models.MarkSliceVerified(_holder.Models[^1].Key, 1);
-        }
-        _store.Scrubs.Save([.. _holder.Models.Select(m => (m.Key, 1, _time.UnixMs))], []);
+        StartWithManyFiles();
         _timings = Timings.Real with { PlanMs = Hour };
+        var surveys = 0;
+        _holder.OnList = () =>
+        {
+            if (++surveys != 5 || !reloads) return;
+            var model = _holder.Models[0];
+            _holder.Models[0] = model with { Files = ModelDiskLayout.CreateUncut(model.Content.Metainfo) };
+        };
         await RunAsync(30 * Hour);
-        Assert.Equal(2 * _holder.Models.Count * ScrubbedModel.Files.Length, _reader.Stats);
+        var checkedModels = 2 * _holder.Models.Count + (reloads ? 1 : 0);
+        Assert.Equal(
+            checkedModels * ScrubbedModel.Files.Length + (surveys - 2) * FileSizeCheck.MaxFrequentFiles, _reader.Stats);
+    }
+
+    [Fact]
+    public async Task ManyFiles_ThatVanishBetweenRuns_AreAllReportedByTheNextSurvey()
+    {
+        StartWithManyFiles();
+        var surveys = 0;
+        _holder.OnList = () =>
+        {
+            if (++surveys == 2) Directory.Delete(_disk.At("m"), recursive: true);
+        };
+        _holder.OnFinding = finding => _holder.Models.RemoveAll(model => model.Key == finding.Key);
+        var slices = _holder.Models.Sum(model => model.Held.Count);
+        await RunAsync(_timings.PlanMs * 3 / 2);
+        Assert.Equal(slices, _holder.Findings.Count);
+        Assert.All(_holder.Findings, finding => Assert.Equal(4, finding.Bad.Length));
     }
 
     [Fact]
@@ -241,6 +261,20 @@ public sealed class ScrubLoopTests : IDisposable
         _time.Advance(GetRoundStartMs(Start) + Day + Hour - Start);
         AddHeldModel("m");
         _store.Scrubs.Save([(_holder.Models[0].Key, 0, _time.UnixMs), (_holder.Models[0].Key, 1, _time.UnixMs)], []);
+    }
+
+    /// <summary>Adds models, all served from one folder, until there are too many files to check each time.</summary>
+    private void StartWithManyFiles()
+    {
+        StartJustAfterARun();
+        var (model, second) = (_holder.Models[0], SliceSet.Create([1]));
+        for (var n = 0; n < FileSizeCheck.MaxFrequentFiles / ScrubbedModel.Files.Length; n++)
+        {
+            _holder.Models.Add(model with { Key = model.Key with { Folder = _disk.At($"m{n}") }, Held = second });
+            _store.Models.Add(_holder.Models[^1].Key, null, []);
+            _store.Models.MarkSliceVerified(_holder.Models[^1].Key, 1);
+        }
+        _store.Scrubs.Save([.. _holder.Models.Select(m => (m.Key, 1, _time.UnixMs))], []);
     }
 
     private DonationLedger CreateLedger() =>
