@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
@@ -10,7 +11,8 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// Finds the replicas that this node must audit. Scans all replicas when an audit window opens, and otherwise only
 /// those whose model has changed. New replicas, and those on a node that has restarted, are scheduled promptly.
 /// </summary>
-internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, AuditQueue queue)
+internal sealed class AuditAssignmentScanner(
+    NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>Merkle leaves to request from a node after it restarts; a regular audit requests one.</summary>
     private const int RestartLeaves = 4;
@@ -20,7 +22,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
 
     private const int MaxDoublings = 5;
 
-    private readonly AuditTurnPlanner _turns = new(self, tracker, queue);
+    private readonly AuditTurnPlanner _turns = new(self, tracker, queue, findReport);
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
     private readonly SortedDictionary<NodeId, (long StartedMs, bool IsAbsent)> _members = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;

@@ -37,8 +37,8 @@ public enum ReplicaEvidence
 public sealed class AuditFreshnessEvaluator(
     SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
 {
-    // A pass within the last two periods belongs to this epoch or one of the two before it.
-    private const int EpochsBack = 2;
+    // A pass within the last two periods belongs to a round that started less than three periods ago.
+    private const int EpochsBack = 3;
 
     private readonly AuditSchedule _schedule = new(view, now);
 
@@ -47,8 +47,9 @@ public sealed class AuditFreshnessEvaluator(
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaEvidence.Away : ReplicaEvidence.Own;
         if (!tracker.Get(copy).HasCredit) return ReplicaEvidence.Failed;
-        var (passedMs, auditors) = FindLastPass(copy);
-        return passedMs > now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings) ? ReplicaEvidence.Audited
+        var oldestMs = now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
+        var (passedMs, auditors, _) = FindLastPass(copy, oldestMs);
+        return passedMs > oldestMs ? ReplicaEvidence.Audited
             : passedMs > 0 ? ReplicaEvidence.Stale
             : auditors > 0 ? ReplicaEvidence.None
             : ReplicaEvidence.NoAuditor;
@@ -56,6 +57,17 @@ public sealed class AuditFreshnessEvaluator(
 
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
     public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
+
+    /// <summary>
+    /// Whether a replica has not passed for 1.75 periods, by when all windows of the following round have opened. False
+    /// if one of its auditors' reports is full, because that may omit the pass.
+    /// </summary>
+    internal bool IsOverdue(ReplicaKey copy)
+    {
+        var oldestMs = now.UnixMs - view.Policy.Timings.AuditMs * 7 / 4;
+        var (passedMs, _, mayBeOmitted) = FindLastPass(copy, oldestMs);
+        return passedMs <= oldestMs && !mayBeOmitted;
+    }
 
     /// <summary>Returns, per model, the lowest number of counted and verified replicas among its slices.</summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelReplicationSnapshot> models)
@@ -82,26 +94,27 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>
-    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), and the number of auditors
-    /// consulted. The search stops at the first pass within two audit periods.
+    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), the number of auditors
+    /// consulted, and whether a report was full. The search stops at the first pass after <paramref name="oldest"/>.
     /// </summary>
-    private (long PassedMs, int Auditors) FindLastPass(ReplicaKey copy)
+    private (long PassedMs, int Auditors, bool MayBeOmitted) FindLastPass(ReplicaKey copy, long oldest)
     {
         var timings = view.Policy.Timings;
-        var (oldest, newest) = (now.UnixMs - AuditReportCodec.GetFreshMs(timings), now.UnixMs + timings.ClockSkewMs);
+        var newest = now.UnixMs + timings.ClockSkewMs;
         var own = tracker.Get(copy).PassedMs;
         // The wall clock was set back, so the age of the pass is unknown.
         var passed = own > newest ? 1 : own;
-        var auditors = 0;
+        var (auditors, mayBeOmitted) = (0, false);
         var epoch = AuditSchedule.GetEpoch(copy, now.UnixMs, timings);
         for (var back = 0; back <= EpochsBack && passed <= oldest; back++)
             foreach (var auditor in _schedule.GetAuditors(copy, epoch - back))
             {
                 auditors++;
-                if (findReport(auditor) is { } report)
-                    passed = Math.Max(passed, AuditReportCodec.GetPassedMs(report, copy, timings));
+                if (findReport(auditor) is not { } report) continue;
+                passed = Math.Max(passed, AuditReportCodec.GetPassedMs(report, copy, timings));
+                mayBeOmitted |= report.GetBody(V1.AuditReport.Parser).Passes.Count == AuditReportCodec.MaxPasses;
             }
-        return (passed, auditors);
+        return (passed, auditors, mayBeOmitted);
     }
 
     private bool IsAway(ReplicaKey copy) =>

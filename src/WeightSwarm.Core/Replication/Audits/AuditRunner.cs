@@ -60,7 +60,7 @@ internal sealed class AuditRunner(
     /// <summary>Scans for replicas to audit if the network view has changed or an audit window has opened.</summary>
     public void Scan(SwarmView view, Instant now)
     {
-        _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue);
+        _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue, FindReport);
         if (_scanner.IsWindowDue(view.Policy.Timings, now))
         {
             CorrectFutureTimes(view.Policy.Timings, now);
@@ -127,6 +127,8 @@ internal sealed class AuditRunner(
     public void ConfirmMismatch(ReplicaKey copy, Instant now) =>
         Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
 
+    private Record? FindReport(NodeId auditor) => AuditReportCodec.Find(records, auditor);
+
     private void Add(ScheduledAudit audit) => _queue.Add(audit);
 
     /// <summary>
@@ -172,7 +174,7 @@ internal sealed class AuditRunner(
         var since = AuditTurnPlanner.GetSufficientPassMs(copy.Holder, now.UnixMs, timings);
         return Tracker.Get(copy).PassedMs >= since
             || _scanner!.GetAuditors(copy, AuditTurnPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
-                auditor => auditor != self && AuditReportCodec.Find(records, auditor) is { } report
+                auditor => auditor != self && FindReport(auditor) is { } report
                     && AuditReportCodec.GetPassedMs(report, copy, timings) >= since);
     }
 

@@ -12,22 +12,27 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// Queues this node's routine audits (turns) when a window opens; see <see cref="AuditWindows"/>. The auditors of a
 /// holder's round are those of the epoch in which it starts. The auditor of rank k takes its turn in the round's window
 /// k, or in a later one if the replica has still not passed. A holder that missed a window is audited when it returns.
+/// For an overdue replica, an auditor waits neither for its own window nor, if it has missed one, for the next.
 /// </summary>
-internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQueue queue)
+internal sealed class AuditTurnPlanner(
+    NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>
-    /// Largest network in which an auditor makes up for a missed window at once. In a larger one, other auditors are
-    /// likely to step in, and so many nodes start each day that the holders' disks would never sleep.
+    /// Largest network in which an auditor makes up for all turns of a missed window. In a larger one, other auditors
+    /// are likely to step in, and so many nodes start each day that the holders' disks would never sleep.
     /// </summary>
     private const int MaxNodesToCatchUp = 8;
 
     private readonly SortedSet<NodeId> _missed = [];
 
     /// <summary>
-    /// The turns to queue for one holder: those up to <c>MaxRank</c>, spread over <c>LengthMs</c> from the monotonic
-    /// time <c>FromMs</c> plus <c>StepMs</c> per rank.
+    /// The turns to queue for one holder: those up to <c>MaxRank</c> and those of overdue replicas, spread over
+    /// <c>LengthMs</c> from the monotonic time <c>FromMs</c> plus <c>StepMs</c> per rank, which is 0 in a window.
     /// </summary>
     private readonly record struct HolderPlan(int MaxRank, long FromMs, long LengthMs, long StepMs);
+
+    /// <summary>A replica to audit, this node's rank among its auditors, and this node's last pass of it.</summary>
+    private sealed record Turn(ReplicaKey Copy, int Rank, long PassedMs);
 
     /// <summary>Returns the epoch whose auditors are responsible for a replica's current round.</summary>
     public static long GetEpoch(ReplicaKey copy, long unixMs, Timings timings) =>
@@ -52,7 +57,7 @@ internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQ
         var plans = new SortedDictionary<NodeId, HolderPlan>();
         foreach (var (holder, lengthMs) in GetWindowLengths(view))
             if (view.Nodes[holder].AbsentSinceMs is not null) _missed.Add(holder);
-            else if (PlanHolder(view, holder, lengthMs, now) is { } plan) plans.Add(holder, plan);
+            else plans.Add(holder, PlanHolder(view, holder, lengthMs, now));
         QueueTurns(view, plans, getSchedule, now);
     }
 
@@ -68,7 +73,7 @@ internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQ
         QueueTurns(view, plans, getSchedule, now);
     }
 
-    private static HolderPlan? PlanHolder(SwarmView view, NodeId holder, long lengthMs, Instant now)
+    private static HolderPlan PlanHolder(SwarmView view, NodeId holder, long lengthMs, Instant now)
     {
         var timings = view.Policy.Timings;
         var window = AuditWindows.GetWindow(now.UnixMs, timings);
@@ -77,8 +82,9 @@ internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQ
         if (now.UnixMs - startMs < lengthMs + timings.AuditTimeoutMs)
             return new HolderPlan(
                 AuditWindows.GetPlaceInRound(holder, window), now.MonotonicMs + startMs - now.UnixMs, lengthMs, 0);
+        var plan = PlanCatchUp(lengthMs, timings, now);
         return view.Nodes.Count <= MaxNodesToCatchUp || view.Nodes[holder].StartedMs > startMs
-            ? PlanCatchUp(lengthMs, timings, now) : null;
+            ? plan : plan with { MaxRank = -1 };
     }
 
     /// <summary>
@@ -109,28 +115,65 @@ internal sealed class AuditTurnPlanner(NodeId self, AuditTracker tracker, AuditQ
     private void QueueTurns(
         SwarmView view, SortedDictionary<NodeId, HolderPlan> plans, Func<AuditSchedule> getSchedule, Instant now)
     {
+        if (plans.Count == 0) return;
+        var freshness = new AuditFreshnessEvaluator(view, tracker, findReport, now);
+        var batches = new SortedDictionary<NodeId, List<List<Turn>>>();
         foreach (var model in view.Watched)
             foreach (var holder in model.Holders)
-                if (plans.TryGetValue(holder.Node, out var plan))
-                    QueueTurns(model.Entry.ModelId, holder, plan, getSchedule(), view.Policy.Timings, now);
+            {
+                if (!plans.TryGetValue(holder.Node, out var plan)) continue;
+                var turns = FindTurns(view, model.Entry.ModelId, holder, plan, getSchedule(), freshness, now);
+                if (turns.Count == 0) continue;
+                if (!batches.TryGetValue(holder.Node, out var list)) batches.Add(holder.Node, list = []);
+                list.Add(turns);
+            }
+        foreach (var (holder, list) in batches)
+            QueueBatches(list, plans[holder], AuditWindows.GetRoundStartMs(holder, now.UnixMs, view.Policy.Timings));
     }
 
-    private void QueueTurns(
-        Hash256 model, ModelSlicesOnNode holder, HolderPlan plan, AuditSchedule schedule, Timings timings, Instant now)
+    /// <summary>Returns the turns to take for one model on one holder, oldest pass first.</summary>
+    private List<Turn> FindTurns(
+        SwarmView view, Hash256 model, ModelSlicesOnNode holder, HolderPlan plan, AuditSchedule schedule,
+        AuditFreshnessEvaluator freshness, Instant now)
     {
-        // An auditor takes a model's slices together, so that both nodes load its metadata only once.
-        var hash = RendezvousHashing.Draw(
-            RendezvousHashing.ComputeOrderDigest(self.Hash, model), RendezvousHashing.ComputeNodeDigest(holder.Node));
-        var dueMs = plan.FromMs + (long)Math.BigMul(hash, (ulong)plan.LengthMs, out _);
-        var sufficientMs = GetSufficientPassMs(holder.Node, now.UnixMs, timings);
+        List<Turn> turns = [];
+        var sufficientMs = GetSufficientPassMs(holder.Node, now.UnixMs, view.Policy.Timings);
         foreach (var slice in holder.Verified.Slices)
         {
             var copy = new ReplicaKey(holder.Node, model, slice);
             // A failed replica is retried on a schedule of its own.
             if (tracker.Get(copy) is var history && (!history.HasCredit || history.PassedMs >= sufficientMs)) continue;
-            var rank = schedule.GetAuditorRank(self, copy, GetEpoch(copy, now.UnixMs, timings));
-            if (rank >= 0 && rank <= plan.MaxRank)
-                queue.Add(new ScheduledAudit(copy, AuditCause.Turn, dueMs + rank * plan.StepMs, 1));
+            var epoch = GetEpoch(copy, now.UnixMs, view.Policy.Timings);
+            var rank = schedule.GetAuditorRank(self, copy, epoch);
+            if (rank < 0) continue;
+            // In a window all ranks run at once, so an overdue replica is left to its first auditor that is online.
+            if (rank <= plan.MaxRank || (plan.StepMs > 0 || AreOffline(view, schedule.GetAuditors(copy, epoch), rank))
+                && freshness.IsOverdue(copy))
+                turns.Add(new Turn(copy, rank, history.PassedMs));
+        }
+        turns.Sort((a, b) => (a.PassedMs, a.Copy.Slice).CompareTo((b.PassedMs, b.Copy.Slice)));
+        return turns;
+    }
+
+    private static bool AreOffline(SwarmView view, ImmutableArray<NodeId> auditors, int count) =>
+        auditors.Take(count).All(id => view.Nodes.GetValueOrDefault(id) is not { AbsentSinceMs: null });
+
+    /// <summary>
+    /// Queues one holder's turns in a batch per model, so that both nodes load a model's metadata only once. The batch
+    /// with the oldest pass comes first, so turns that did not fit into the last round are not left out again.
+    /// </summary>
+    private void QueueBatches(List<List<Turn>> batches, HolderPlan plan, long roundMs)
+    {
+        var hashes = batches.ConvertAll(turns => RendezvousHashing.Draw(
+            RendezvousHashing.ComputeOrderDigest(self.Hash, turns[0].Copy.Model) + (ulong)roundMs,
+            RendezvousHashing.ComputeNodeDigest(turns[0].Copy.Holder)));
+        var order = Enumerable.Range(0, batches.Count).OrderBy(n => (batches[n][0].PassedMs, hashes[n]));
+        foreach (var (n, hash) in order.Zip(hashes.Order()))
+        {
+            // The queue orders by due time, so a millisecond per turn keeps the order within the batch.
+            var dueMs = plan.FromMs + (long)Math.BigMul(hash, (ulong)plan.LengthMs, out _);
+            foreach (var turn in batches[n])
+                queue.Add(new ScheduledAudit(turn.Copy, AuditCause.Turn, dueMs++ + turn.Rank * plan.StepMs, 1));
         }
     }
 }

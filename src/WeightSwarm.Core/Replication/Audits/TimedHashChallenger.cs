@@ -11,14 +11,16 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>
 /// Runs this node's timed challenges. Each node that stores a model slice challenges every other such node once per
 /// <see cref="Timings.TimedChallengeMs"/>, in an audit window derived from the two nodes and the slice. Challenges run
-/// one at a time and only while both nodes are online; a missed one waits for the next period.
+/// one at a time and only while both nodes are online; a missed one waits for the next period. A late answer counts
+/// only if an immediate second challenge is late too, because the first may have waited for a disk to spin up.
 /// </summary>
 internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
 {
     private const int ScansPerPeriod = 720;
 
     private readonly SortedSet<(long DueMs, ReplicaKey Copy)> _due = [];
-    private (ReplicaKey Copy, Nonce Nonce)? _open;
+    private readonly SortedSet<ReplicaKey> _repeats = [];
+    private (ReplicaKey Copy, Nonce Nonce, long DueMs, bool IsRepeat)? _open;
     private long _scannedUnixMs = long.MinValue, _nextScanMs = long.MaxValue;
     private bool _started;
 
@@ -33,28 +35,34 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         _started = true;
         while (_open is null && _due.Count > 0 && _due.Min.DueMs <= now.MonotonicMs)
         {
-            var copy = _due.Min.Copy;
+            var (dueMs, copy) = _due.Min;
             _due.Remove(_due.Min);
-            if (CanChallenge(view, copy)) Challenge(copy, view.Policy.Timings, now);
+            var isRepeat = _repeats.Remove(copy);
+            if (CanChallenge(view, copy)) _open = (copy, Challenge(copy, view.Policy.Timings, now), dueMs, isRepeat);
         }
     }
 
     /// <summary>Handles the end of a challenge. Returns whether the hashes differed, which requires an audit.</summary>
     public bool OnChallengeEnded(CoreInput.TimedEnded ended)
     {
-        if (_open is not { } open || open != (ended.Copy, ended.Nonce)) return false;
+        if (_open is not { } open || (open.Copy, open.Nonce) != (ended.Copy, ended.Nonce)) return false;
         _open = null;
-        Tracker.RecordOutcome(ended.Copy, ended.Outcome);
+        if (ended.Outcome == TimedHashOutcome.Slow && !open.IsRepeat)
+        {
+            _repeats.Add(open.Copy);
+            _due.Add((open.DueMs, open.Copy));
+        }
+        else Tracker.RecordOutcome(ended.Copy, ended.Outcome);
         return ended.Outcome == TimedHashOutcome.Different;
     }
 
-    private void Challenge(ReplicaKey copy, Timings timings, Instant now)
+    private Nonce Challenge(ReplicaKey copy, Timings timings, Instant now)
     {
         // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
-        _open = (copy, nonce);
         outbox.Add(
             new CoreOutput.RequestTimedHash(copy, nonce, TimedChallengeSpanSelector.MaxSpans, timings.AuditTimeoutMs));
+        return nonce;
     }
 
     /// <summary>Schedules the challenges that fall due before the next scan.</summary>

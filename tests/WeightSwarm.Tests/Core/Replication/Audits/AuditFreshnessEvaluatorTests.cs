@@ -46,7 +46,7 @@ public sealed class AuditFreshnessEvaluatorTests
     {
         var schedule = new AuditSchedule(view, SwarmFixture.Now);
         var epoch = AuditSchedule.GetEpoch(copy, SwarmFixture.Now.UnixMs, _timings);
-        return [.. Enumerable.Range(0, 3).SelectMany(b => schedule.GetAuditors(copy, epoch - b)).Distinct()];
+        return [.. Enumerable.Range(0, 4).SelectMany(b => schedule.GetAuditors(copy, epoch - b)).Distinct()];
     }
 
     /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
@@ -67,7 +67,7 @@ public sealed class AuditFreshnessEvaluatorTests
         Pass(copy, 0);
         var report = CreateReport();
         var drawn = GetRecentAuditors(view, copy);
-        Assert.InRange(drawn.Length, 3, 9);
+        Assert.InRange(drawn.Length, 3, 11);
         foreach (var node in view.Nodes.Keys)
         {
             var fresh = new AuditFreshnessEvaluator(
@@ -76,6 +76,37 @@ public sealed class AuditFreshnessEvaluatorTests
                 drawn.Contains(node) ? ReplicaEvidence.Audited : ReplicaEvidence.None, fresh.GetEvidence(copy));
             Assert.Equal(drawn.Contains(node), fresh.IsVerified(copy));
         }
+    }
+
+    [Fact]
+    public void Evidence_FromTheLastWindowOfARound_LastsTwoPeriods()
+    {
+        var (view, period) = (TwelveNodeView(), _timings.AuditMs);
+        var passedMs = AuditWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings)
+            - period / 3;
+        var agoMs = SwarmFixture.Now.UnixMs - passedMs;
+        foreach (var slice in All) Pass(Copy(2, slice), agoMs);
+        // The report rounds the time of the pass down by an eighth of a period.
+        var (report, later) = (CreateReport(agoMs), SwarmFixture.Now.Plus(period * 15 / 8 - agoMs - 1));
+        var schedule = new AuditSchedule(view, SwarmFixture.Now);
+        foreach (var copy in All.Select(slice => Copy(2, slice)))
+        {
+            var auditor = schedule.GetAuditors(copy, AuditTurnPlanner.GetEpoch(copy, passedMs, _timings))[2];
+            var freshness = new AuditFreshnessEvaluator(
+                view, new AuditTracker(), id => id == auditor ? report : null, later);
+            Assert.Equal(ReplicaEvidence.Audited, freshness.GetEvidence(copy));
+        }
+    }
+
+    [Theory]
+    [InlineData(AuditReportCodec.MaxPasses - 1, true)]
+    [InlineData(AuditReportCodec.MaxPasses, false)]
+    public void Replica_MissingFromTheReports_IsOverdue_UnlessOneIsFull(int passes, bool isOverdue)
+    {
+        for (var holder = 0; holder < passes; holder++) Pass(Copy(100 + holder, 0), 0);
+        var report = CreateReport();
+        var freshness = new AuditFreshnessEvaluator(TwelveNodeView(), _tracker, _ => report, SwarmFixture.Now);
+        Assert.Equal(isOverdue, freshness.IsOverdue(Copy(2, 0)));
     }
 
     [Fact]

@@ -81,6 +81,47 @@ public sealed class AuditWindowsTests(ITestOutputHelper output)
     public void Nodes_AllOfflineInEveryWindow_StillAudit() => AssertStaysFresh(
         new AuditedNetwork(12, Small) { IsOn = (node, ms) => ms >= 3 * Hour + node * Minute && ms < 7 * Hour });
 
+    [Theory]
+    [InlineData(1, 3)]
+    // The holder's first restart triggers larger audits, which take the place of the turns on the next two days.
+    [InlineData(0, 5)]
+    public void Turns_ThatOutlastTheTimeOnline_ContinueInTheNextRound(int partTimeNode, int days)
+    {
+        var network = new AuditedNetwork(2, TwentyTerabytes)
+        {
+            IsOn = (node, ms) => node != partTimeNode || ms < 3 * Hour,
+        };
+        network.Run(days * Day);
+        Assert.Equal(0, network.CountNotAuditedFor(2 * Day));
+    }
+
+    [Fact]
+    public void Nodes_AllSuspendedInEveryWindow_AuditEverySecondDay() => AssertAuditedEverySecondDay(
+        new AuditedNetwork(12, Small) { Suspends = true, IsOn = (_, ms) => ms is >= 17 * Hour and < 23 * Hour });
+
+    [Fact]
+    public void BackupAuditors_OnlineOnlyInTheFirstWindow_TakeOverdueTurnsInIt()
+    {
+        var network = new AuditedNetwork(12, Small) { IsOn = (node, ms) => node == 0 || node < 10 && ms < 2 * Hour };
+        AssertAuditedEverySecondDay(network);
+        Assert.All(network.Audits, ms => Assert.InRange(ms % Day, 0, 31 * Minute));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(13)]
+    [InlineData(21)]
+    public void Auditors_ThatResumeBetweenWindows_LeaveAnAuditedHolderAsleep(int hour)
+    {
+        var network = new AuditedNetwork(12, Small)
+        {
+            Suspends = true,
+            IsOn = (node, ms) => node < 10 || ms >= hour * Hour && ms < (hour + 2) * Hour,
+        };
+        AssertStaysFresh(network);
+        Assert.All(network.Audits, ms => Assert.InRange(ms % (8 * Hour), 0, 31 * Minute));
+    }
+
     [Fact]
     public void FirstAuditor_Offline_IsReplacedInTheNextWindows()
     {
@@ -101,6 +142,15 @@ public sealed class AuditWindowsTests(ITestOutputHelper output)
         Assert.InRange(network.Saves.Count, 2, 2 * 10);
         Assert.Equal(2, network.Reports.Count);
         Assert.All(network.Saves.Concat(network.Reports), ms => Assert.InRange(ms % Day, 0, Hour));
+    }
+
+    private static void AssertAuditedEverySecondDay(AuditedNetwork network)
+    {
+        for (var day = 0; day < 5; day++)
+        {
+            network.Run(Day);
+            Assert.Equal(0, network.CountNotAuditedFor(2 * Day));
+        }
     }
 
     /// <summary>Checks every hour, after a first day, that the reports show every replica as audited.</summary>

@@ -31,6 +31,7 @@ internal sealed class AuditedNetwork
     private readonly Member[] _members;
     private readonly ImmutableArray<ModelReplicationSnapshot> _models;
     private readonly GossipRecordSet _reports = new(TestRecords.Network, TestRecords.Alice);
+    private readonly Dictionary<ReplicaKey, long> _auditedMs = [];
     private readonly FakeTimeProvider _time = new();
     private readonly ChallengeRateLimiter _limit;
     private readonly PriorityQueue<(Member Auditor, CoreOutput.RequestAudit Request), long> _timeouts = new();
@@ -55,6 +56,9 @@ internal sealed class AuditedNetwork
 
     /// <summary>Whether a node is switched on at a time of day, counted from the start of the holder's round.</summary>
     public Func<int, long, bool> IsOn { get; init; } = (_, _) => true;
+
+    /// <summary>Whether nodes are suspended while they are off, so that they do not restart.</summary>
+    public bool Suspends { get; init; }
 
     /// <summary>Whether the holder limits every challenge like one for eight leaves, as older daemons do.</summary>
     public bool IsHolderOlder { get; init; }
@@ -84,6 +88,10 @@ internal sealed class AuditedNetwork
             _members[1].View, new AuditTracker(), auditor => AuditReportCodec.Find(_reports, auditor), Now);
         return Copies.Where((_, n) => n % 37 == 0).Count(copy => !freshness.IsVerified(copy));
     }
+
+    /// <summary>Counts the holder's replicas that no current auditor has challenged in the given past time.</summary>
+    public int CountNotAuditedFor(long ms) =>
+        Copies.Count(copy => !_auditedMs.TryGetValue(copy, out var atMs) || atMs < ElapsedMs - ms);
 
     public void Run(long ms)
     {
@@ -115,11 +123,11 @@ internal sealed class AuditedNetwork
         foreach (var member in switched)
         {
             (member.IsOn, member.SwitchedMs) = (!member.IsOn, Now);
-            if (!member.IsOn) continue;
+            if (!member.IsOn || Suspends && member.Runner is not null) continue;
             member.Runner = new AuditRunner(member.Key.Id, member.Outbox, new byte[32], _reports);
             member.Runner.Restore(member.Saved);
             member.Timed = new TimedHashChallenger(member.Key.Id, member.Outbox, new byte[32]);
-            member.StartedMs = Now.UnixMs;
+            if (!Suspends) member.StartedMs = Now.UnixMs;
         }
         if (switched.Count > 0) UpdateViews();
     }
@@ -186,6 +194,7 @@ internal sealed class AuditedNetwork
                 break;
             case CoreOutput.RequestAudit audit:
                 if (audit.Copy.Holder == Holder) Audits.Add(ElapsedMs);
+                _auditedMs[audit.Copy] = ElapsedMs;
                 End(member, audit, StorageChallengeOutcome.Proven);
                 break;
         }

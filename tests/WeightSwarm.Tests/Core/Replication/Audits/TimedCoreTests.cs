@@ -91,7 +91,8 @@ public sealed class TimedCoreTests
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, StorageChallengeOutcome.Proven);
         var requests = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
-        Assert.InRange(requests.Count, 1, 2);
+        var perPeriod = outcome == TimedHashOutcome.Slow ? 2 : 1;
+        Assert.InRange(requests.Count, perPeriod, 2 * perPeriod);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
         Assert.DoesNotContain(
             outputs.OfType<CoreOutput.RequestAudit>(),

@@ -93,6 +93,19 @@ public sealed class TimedHashChallengerTests
     }
 
     [Fact]
+    public void SlowAnswer_FromADiskThatSpinsUp_IsRepeatedAndNotCounted()
+    {
+        var view = new SwarmFixture().WithCopies(2).Nodes(1, 2).With(_model).Holds(1, 0).Holds(2, 0).SeenBy(1);
+        for (var period = 1; period <= 2; period++)
+        {
+            while (Advance(view, 100, TimedHashOutcome.Slow).Count == 0)
+                Assert.InRange(_elapsedMs, 0, 3 * _timings.TimedChallengeMs);
+            Assert.Equal([Copy(2, 0)], Advance(view, 100));
+            Assert.Equal(new TimedStorageChallengeResults(period, 0, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
+        }
+    }
+
+    [Fact]
     public void SlowAnswer_IsCountedAndFlaggedUntilOneIsInTime()
     {
         var view = ThreeNodes().SeenBy(1);
