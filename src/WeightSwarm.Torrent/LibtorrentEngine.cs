@@ -36,7 +36,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         (_session, _utp, _binder) = InterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
-        _onDemand = new OnDemandTorrents(_session, _torrents, options.Memory);
+        _onDemand = new OnDemandTorrents(_session, _torrents, _utp, options.Memory);
         _network = new DhtAndPortMappingClient(_session, _replies, options);
         _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _onDemand, _events);
         _reader.Start();

@@ -9,7 +9,8 @@ namespace WeightSwarm.Torrent.Engine;
 /// reveals which one it wants, and the attempt after that succeeds. Placeholders are not permanent, because they cost
 /// plaintext peers one attempt too. Thread-safe.
 /// </summary>
-internal sealed class EncryptedPeerFinder(TorrentTable torrents, TorrentLoader loader, TorrentMemoryLimits limits)
+internal sealed class EncryptedPeerFinder(
+    TorrentTable torrents, TorrentLoader loader, OutgoingUtpSwitch utp, TorrentMemoryLimits limits)
 {
     // One silent connection is usually a port scan.
     private const int SilentConnections = 2, MaxAddresses = 1024;
@@ -20,7 +21,7 @@ internal sealed class EncryptedPeerFinder(TorrentTable torrents, TorrentLoader l
     private readonly TimeSpan _memoryTime = limits.IdleTimeout * 10;
     private readonly Dictionary<IPAddress, (int Connections, long FirstAt, long LastAt)> _silent = [];
     private readonly Dictionary<IPAddress, long> _namedAt = [];
-    private readonly List<(ManagedTorrent Torrent, IPAddress Peer)> _requests = [];
+    private readonly List<(ManagedTorrent Torrent, IPEndPoint Peer)> _requests = [];
     private bool _hasPlaceholders;
 
     /// <summary>Records an incoming connection whose handshake has not been read yet.</summary>
@@ -46,9 +47,9 @@ internal sealed class EncryptedPeerFinder(TorrentTable torrents, TorrentLoader l
     }
 
     /// <summary>Records that a peer has connected to a torrent's placeholder.</summary>
-    public void OnPlaceholderReached(ManagedTorrent torrent, IPAddress peer)
+    public void OnPlaceholderReached(ManagedTorrent torrent, IPEndPoint peer)
     {
-        OnNamed(peer);
+        OnNamed(peer.Address);
         lock (_silent)
             if (_requests.Count < MaxAddresses)
                 _requests.Add((torrent, peer));
@@ -57,7 +58,7 @@ internal sealed class EncryptedPeerFinder(TorrentTable torrents, TorrentLoader l
     /// <summary>Runs one pass. Call about once a second, from one thread at a time.</summary>
     public void Update()
     {
-        (ManagedTorrent Torrent, IPAddress Peer)[] requests;
+        (ManagedTorrent Torrent, IPEndPoint Peer)[] requests;
         bool isWanted;
         lock (_silent)
         {
@@ -74,8 +75,13 @@ internal sealed class EncryptedPeerFinder(TorrentTable torrents, TorrentLoader l
                 || known.Connections == SilentConnections && limits.Time.GetElapsedTime(known.LastAt) >= _fallbackTime);
         }
         foreach (var (torrent, peer) in requests)
-            if (loader.TryLoad(torrent, peer))
-                torrent.Loaded?.Usage.AwaitsPeer = true;
+        {
+            if (!loader.TryLoad(torrent, peer.Address)) continue;
+            torrent.Loaded?.Usage.AwaitsPeer = true;
+            // A uTP peer listens on the port that it came from, so it need not wait for its own next attempt.
+            utp.Request();
+            torrent.Connect(peer);
+        }
         if (isWanted || _hasPlaceholders)
             foreach (var torrent in torrents.Stored)
                 torrent.SetPlaceholder(isWanted);

@@ -15,12 +15,13 @@ internal sealed class OnDemandTorrents : IDisposable
     private readonly ITimer _timer;
     private bool _isDisposed;
 
-    public OnDemandTorrents(NativeTorrentSession session, TorrentTable torrents, TorrentMemoryLimits limits)
+    public OnDemandTorrents(
+        NativeTorrentSession session, TorrentTable torrents, OutgoingUtpSwitch utp, TorrentMemoryLimits limits)
     {
         _torrents = torrents;
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
-        _encrypted = new EncryptedPeerFinder(torrents, Loader, limits);
+        _encrypted = new EncryptedPeerFinder(torrents, Loader, utp, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent);
         var interval = limits.IdleTimeout / 30;
         _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
@@ -36,13 +37,13 @@ internal sealed class OnDemandTorrents : IDisposable
         switch (alert.Type)
         {
             case NativeAlertType.PeerAccepted:
-                _encrypted.OnAccepted(ReadAddress(in alert));
+                _encrypted.OnAccepted(ReadPeer(in alert).Address);
                 break;
             case NativeAlertType.PeerAttached when _torrents.FindByPlaceholder(alert.Tag) is { } torrent:
-                _encrypted.OnPlaceholderReached(torrent, ReadAddress(in alert));
+                _encrypted.OnPlaceholderReached(torrent, ReadPeer(in alert));
                 break;
             case NativeAlertType.PeerAttached:
-                _encrypted.OnNamed(ReadAddress(in alert));
+                _encrypted.OnNamed(ReadPeer(in alert).Address);
                 break;
             case NativeAlertType.DhtPeers:
                 var peers = MemoryMarshal.Cast<byte, NativeEndpoint>(alert.Data.Bytes[InfoHashBytes..]).ToArray();
@@ -58,8 +59,8 @@ internal sealed class OnDemandTorrents : IDisposable
         _timer.Dispose();
     }
 
-    private static IPAddress ReadAddress(in NativeAlert alert) =>
-        MemoryMarshal.Read<NativeEndpoint>(alert.Data.Bytes).ToEndPoint().Address;
+    private static IPEndPoint ReadPeer(in NativeAlert alert) =>
+        MemoryMarshal.Read<NativeEndpoint>(alert.Data.Bytes).ToEndPoint();
 
     private void OnUnknownTorrent(string infoHash, IPEndPoint peer)
     {
