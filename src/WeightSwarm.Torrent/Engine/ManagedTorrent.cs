@@ -323,7 +323,7 @@ internal sealed class ManagedTorrent
         RemovePlaceholder();
         var torrent = _table.Create(this, _spec);
         if (Stored is not null) torrent.Trust(_have, checksFiles);
-        torrent.Usage.Requester = requester;
+        (torrent.Usage.Requester, torrent.Usage.EarlierBytes) = (requester, _earlier.Downloaded + _earlier.Uploaded);
         try
         {
             var spec = _spec with

@@ -67,6 +67,7 @@ internal sealed class OnDemandTorrents : IDisposable
         if (Volatile.Read(ref _isDisposed)) return;
         _encrypted.OnNamed(peer.Address);
         Loader.OnHandshake(infoHash, peer.Address);
+        if (Loader.IsTight) ThreadPool.QueueUserWorkItem(_ => Update());
     }
 
     private void Update()

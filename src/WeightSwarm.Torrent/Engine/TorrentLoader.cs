@@ -18,10 +18,13 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     private static readonly TimeSpan _handshakeReadTimeout = TimeSpan.FromSeconds(2);
 
     private Task _handshakeRead = Task.CompletedTask;
-    private bool _needsTrim;
+    private bool _needsTrim, _needsCollection;
 
     /// <summary>Whether there are so few torrents that all of them stay loaded.</summary>
     public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes;
+
+    /// <summary>Whether so much is loaded that a pass should run without waiting for the timer.</summary>
+    public bool IsTight => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
     public bool TryLoad(ManagedTorrent torrent, IPAddress requester) =>
@@ -48,6 +51,12 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         var loaded = torrents.Loaded.Where(torrent => torrent.Owner.Stored is not null).ToList();
         if (_needsTrim && !loaded.Exists(torrent => torrent.Owner.Loaded != torrent))
         {
+            // A large fetch also leaves buffers on the managed heap, which an idle process would never collect.
+            if (_needsCollection && !loaded.Exists(torrent => torrent.Fetched.UsesBudget))
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                _needsCollection = false;
+            }
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
@@ -87,6 +96,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         var stale = torrent.Fetched.Any ? owner.MeasureStaleTrees() : 0;
         var isFetching = (torrent.Fetched.Any || waiting.Contains(owner)) && owner.IsFetching;
         if (isFetching) usage.OnFetching();
+        _needsCollection |= stale >= limits.StaleTreeBytes;
         var isInTheWay = waiting.Length > 0 && torrent.Fetched.UsesBudget;
         if (!isInTheWay) usage.TurnEndedAt = null;
         if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
@@ -101,6 +111,9 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
         if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
             return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
+        // Its peers have come and gone, and others may be waiting for the memory.
+        if (isTight && status.Peers == 0 && usage.HasTransferred && !torrent.Fetched.Any && !usage.AwaitsPeer)
+            return owner.TryUnload(status, reloads: false);
         var timeout = isTight ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
             : usage.AwaitsPeer ? limits.IdleTimeout * AwaitedFactor
             : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;

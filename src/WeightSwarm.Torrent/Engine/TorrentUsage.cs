@@ -10,6 +10,9 @@ internal sealed class TorrentUsage(TimeProvider time)
     /// <summary>The address of the peer for which the torrent was loaded; null if it was not for a peer.</summary>
     public IPAddress? Requester { get; set; }
 
+    /// <summary>The payload that was sent and received before this load.</summary>
+    public long EarlierBytes { get; set; }
+
     /// <summary>Whether a peer is expected to dial again, which may take it a few minutes.</summary>
     public bool AwaitsPeer { get; set; }
 
@@ -22,14 +25,18 @@ internal sealed class TorrentUsage(TimeProvider time)
     /// <summary>The time since pieces were last wanted.</summary>
     public TimeSpan SinceFetching => time.GetElapsedTime(Volatile.Read(ref _fetchingAt));
 
+    /// <summary>Whether the torrent had sent or received any payload at the last <see cref="OnStatus"/>.</summary>
+    public bool HasTransferred => _transferred > 0;
+
     public void Touch() => Volatile.Write(ref _activeAt, time.GetTimestamp());
 
     /// <summary>Records that pieces are wanted now.</summary>
     public void OnFetching() => Volatile.Write(ref _fetchingAt, time.GetTimestamp());
 
+    /// <summary>Records the torrent's status, whose totals include <see cref="EarlierBytes"/>.</summary>
     public void OnStatus(TorrentStatus status)
     {
-        var transferred = status.TotalDownloadedBytes + status.TotalUploadedBytes;
+        var transferred = status.TotalDownloadedBytes + status.TotalUploadedBytes - EarlierBytes;
         if (transferred != _transferred) Touch();
         _transferred = transferred;
     }

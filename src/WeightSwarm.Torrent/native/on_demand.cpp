@@ -60,6 +60,11 @@ int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent ca
     ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
+#ifdef __GLIBC__
+        // glibc raises both thresholds after a large block is freed, and then keeps up to 64 MB in each of its arenas.
+        mallopt(M_MMAP_THRESHOLD, 4 << 20);
+        mallopt(M_TRIM_THRESHOLD, 4 << 20);
+#endif
         session->session->add_extension(
             std::make_shared<ws::unknown_torrent_plugin>(*session->session, callback, context));
         return 0;

@@ -9,6 +9,9 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;
+    // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily. So large ones are hashed
+    // in only one pass of seven, at random, and otherwise compared by size.
+    private const int AlwaysHashedBytes = 64 << 10, PassesPerHash = 7;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     /// <summary>
@@ -50,14 +53,15 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         ReadTorrentUnlessCurrent(content, saveFolder),
         content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
 
-    // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily.
     private byte[]? ReadTorrentUnlessCurrent(ValidatedModelMetadata content, string saveFolder)
     {
-        var (entry, folder) =
-            (content.Entry, DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name));
-        return BoundedFileReader.HasHash(
-            Path.Combine(folder, RecoveryMetadataFiles.Torrent), entry.MetainfoBytes, entry.MetainfoHash)
-            ? null : store.Content.Read(entry.MetainfoHash).Bytes;
+        var entry = content.Entry;
+        var path = Path.Combine(
+            DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
+        var isCurrent = entry.MetainfoBytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
+            ? FileMetadata.Read(path) is { Kind: FileKind.File } file && file.Bytes == entry.MetainfoBytes
+            : BoundedFileReader.HasHash(path, entry.MetainfoBytes, entry.MetainfoHash);
+        return isCurrent ? null : store.Content.Read(entry.MetainfoHash).Bytes;
     }
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)

@@ -45,6 +45,23 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     public Metainfo? ReadDetached(Hash256 hash) => !_isValid.GetValueOrDefault(hash, true) ? null
         : store.Use(hash, bytes => Metainfo.ParseTrusted(bytes).Metainfo?.WithoutHashes(() => Load(hash)));
 
+    /// <summary>Reads a stored .torrent without parsing or caching it.</summary>
+    /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or corrupt.</exception>
+    public byte[] ReadBytes(Hash256 hash)
+    {
+        ContentReadResult read;
+        try
+        {
+            read = store.Read(hash);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The file is corrupt, and could not be moved to the quarantine folder.
+            throw Fail(hash, e.Message, e);
+        }
+        return read.Bytes ?? throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
+    }
+
     /// <summary>Returns and forgets the files that could not be loaded. Their models cannot be served.</summary>
     public List<Hash256> TakeFailed() =>
         _failed.IsEmpty ? [] : [.. _failed.Keys.Where(hash => _failed.TryRemove(hash, out _))];
@@ -53,9 +70,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     private Metainfo Load(Hash256 hash)
     {
         if (Find(hash) is { } cached) return cached;
-        var read = Read(hash);
-        if (read.Bytes is not { } bytes)
-            throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
+        var bytes = ReadBytes(hash);
         var parsed = _isValid.GetValueOrDefault(hash) ? Metainfo.ParseTrusted(bytes) : Metainfo.Parse(bytes);
         _isValid[hash] = parsed.Metainfo is not null;
         var metainfo = parsed.Metainfo ?? throw Fail(hash, parsed.Reason, error: null);
@@ -67,19 +82,6 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
                 _cached.RemoveAt(_cached.Count - 1);
         }
         return metainfo;
-    }
-
-    private ContentReadResult Read(Hash256 hash)
-    {
-        try
-        {
-            return store.Read(hash);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The file is corrupt, and could not be moved to the quarantine folder.
-            throw Fail(hash, e.Message, e);
-        }
     }
 
     private Metainfo? Find(Hash256 hash)

@@ -46,7 +46,7 @@ internal sealed partial class ModelTorrentManager(
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica)) with
+            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica, store.Content.Metainfos)) with
             {
                 StartsIdle = startsIdle,
                 PiecePriorities = replica.GetPriorities(),

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -10,9 +11,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 internal static class ReplicaTorrents
 {
     // The functions read the replica's current metadata, because its .torrent can be replaced by an equivalent one.
-    public static StoredTorrent DescribeHybrid(LocalReplica replica) => Describe(
+    public static StoredTorrent DescribeHybrid(LocalReplica replica, StoredMetainfoCache stored) => Describe(
         replica.Content.Metainfo, replica.Entry.ModelId.ToString(), ToHex(replica.Content.Metainfo.InfoHashV1),
-        () => replica.Content.Metainfo.ToEngineBytes());
+        // The engine checks the piece layers itself, and ignores the file's trackers and web seeds.
+        () => replica.Content is { Metainfo.HasHashes: false } content
+            ? stored.ReadBytes(content.Entry.MetainfoHash) : replica.Content.Metainfo.ToEngineBytes());
 
     public static StoredTorrent DescribeVersion1(LocalReplica replica)
     {
