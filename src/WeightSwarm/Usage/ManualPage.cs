@@ -19,7 +19,7 @@ internal static class ManualPage
         no such model, folder or node
         .TP
         4
-        the daemon is unreachable
+        the daemon is unreachable, or is still starting
         .TP
         5
         refused by a network rule or a rule of this node
