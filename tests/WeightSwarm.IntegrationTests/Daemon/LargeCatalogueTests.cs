@@ -17,7 +17,7 @@ public sealed class LargeCatalogueTests(ITestOutputHelper output) : IDisposable
     private const int Small = 200, Large = 2_000, Slices = 3;
 
     // Linear work grows tenfold, or somewhat more where a buffer doubles. Quadratic work grows a hundredfold.
-    private const int MaxGrowth = 20;
+    private const int MaxGrowth = 15;
 
     private static readonly string[] _commands =
         ["status", "ls", "health", "doctor", "find acme", "show acme/m-7", "why acme/m-7", "health acme/m-7"];
