@@ -131,7 +131,7 @@ internal sealed class ManagedTorrent
         }
     }
 
-    /// <summary>Removes the torrent for good. The task completes when its files are closed.</summary>
+    /// <summary>Removes the torrent permanently. The task completes when its files are closed.</summary>
     public Task RemoveAsync()
     {
         lock (_lock)
