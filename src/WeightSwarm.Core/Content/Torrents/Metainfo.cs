@@ -5,6 +5,9 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// <summary>Parsed metainfo with an empty reason, or null with the reason it was rejected.</summary>
 public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
 
+/// <summary>A torrent's info-hashes: v2, v1, and that of the derived v1-only torrent.</summary>
+public sealed record InfoHashes(Hash256 V2, ImmutableArray<byte> V1, ImmutableArray<byte> Version1Only);
+
 /// <summary>
 /// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
 /// v2 only, whose info dictionary contains only names, sizes and hashes. In a copy from <see cref="WithoutHashes"/>,
@@ -33,8 +36,7 @@ public sealed class Metainfo
         Files = parts.Files;
         Bytes = parts.Files.Sum(file => file.Bytes);
         Pieces = parts.Files[^1].FirstPiece + parts.Files[^1].Pieces;
-        InfoHashV1 = parts.InfoHashV1;
-        InfoHashV2 = parts.InfoHashV2;
+        (InfoHashV2, InfoHashV1, _version1InfoHash) = parts.InfoHashes;
         _hashes = parts.Hashes;
     }
 
@@ -56,8 +58,10 @@ public sealed class Metainfo
     /// Parses a .torrent without checking its piece layers against their roots, which is most of the work. The result
     /// refers to <paramref name="bytes"/> instead of copying them.
     /// </summary>
-    public static MetainfoParseResult ParseTrusted(ReadOnlyMemory<byte> bytes) =>
-        MetainfoParser.Parse(bytes, isTrusted: true);
+    /// <param name="bytes">The .torrent.</param>
+    /// <param name="known">The info-hashes of these very bytes, taken without a check; null to compute them.</param>
+    public static MetainfoParseResult ParseTrusted(ReadOnlyMemory<byte> bytes, InfoHashes? known = null) =>
+        MetainfoParser.Parse(bytes, isTrusted: true, known);
 
     /// <summary>The torrent's name, which is the folder that contains its files.</summary>
     public string Name { get; }
@@ -173,8 +177,8 @@ public sealed class Metainfo
     }
 
     /// <summary>Returns the 20-byte info-hash of <see cref="ToVersion1Bytes"/>; empty if v2 only.</summary>
-    public ImmutableArray<byte> GetVersion1InfoHash() => _hashes is null ? _version1InfoHash
-        : IsHybrid ? [.. Sha1.Compute(WriteVersion1Head(_hashes), _hashes.PiecesV1.Span, "e"u8)] : [];
+    public ImmutableArray<byte> GetVersion1InfoHash() => !_version1InfoHash.IsDefault ? _version1InfoHash
+        : IsHybrid ? [.. Sha1.Compute(WriteVersion1Head(Hashes), Hashes.PiecesV1.Span, "e"u8)] : [];
 
     /// <summary>Writes the v1 info dictionary up to its first piece hash.</summary>
     private byte[] WriteVersion1Head(MetainfoHashes hashes) => new BencodeWriter().Dictionary()
@@ -183,9 +187,9 @@ public sealed class Metainfo
         .Raw(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{hashes.PiecesV1.Length}:"))).ToArray();
 }
 
+/// <summary>The parser's result. The v1-only info-hash has its default value until it is needed.</summary>
 internal sealed record ParsedMetainfoFields(
-    string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
-    Hash256 InfoHashV2, MetainfoHashes Hashes);
+    string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, InfoHashes InfoHashes, MetainfoHashes Hashes);
 
 /// <summary>The bulk of a .torrent, as slices of its bytes. The v1 members are empty if it is v2 only.</summary>
 internal sealed record MetainfoHashes(

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// Parses untrusted metainfo and stops at the first error. Validates everything before the engine sees it, because
 /// libtorrent 2.0.8 reads out of bounds on a hybrid without v1 pieces (libtorrent pull request 8759).
 /// </summary>
-internal sealed class MetainfoParser(bool checksLayers)
+internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
 {
     // Depth: a path plus the levels around the file tree. Tokens: one per key and value of the largest model.
     internal static readonly BencodeLimits Limits = new(ModelPath.MaxSegments + 8, 6_000_000);
@@ -24,13 +24,13 @@ internal sealed class MetainfoParser(bool checksLayers)
 
     private sealed record TreeFile(string Path, long Bytes, Hash256 Root);
 
-    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes, bool isTrusted)
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes, bool isTrusted, InfoHashes? known = null)
     {
         if (bytes.Length > Metainfo.MaxBytes)
             return Reject($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
         var document = BencodeDocument.Parse(isTrusted ? bytes : bytes.ToArray(), Limits, out var reason);
         if (document is null) return Reject($"it is not canonical bencoding: {reason}");
-        var parser = new MetainfoParser(checksLayers: !isTrusted);
+        var parser = new MetainfoParser(checksLayers: !isTrusted, known);
         var parts = parser.Read(document.Root);
         return parts is null ? Reject(parser._error) : new MetainfoParseResult(new Metainfo(parts), "");
     }
@@ -177,7 +177,8 @@ internal sealed class MetainfoParser(bool checksLayers)
             if (!tailPadded) files = TorrentFileLayout.RemoveTailPadding(files);
         }
         return new ParsedMetainfoFields(
-            _name, _pieceLength, files, hasFiles ? [.. Sha1.Compute(info.Span)] : [], Hash256.Compute(info.Span),
+            _name, _pieceLength, files,
+            knownHashes ?? new(Hash256.Compute(info.Span), hasFiles ? [.. Sha1.Compute(info.Span)] : [], default),
             new MetainfoHashes(
                 info.Memory, layerNode.Memory, hasFiles ? list.Memory : default, hashes,
                 layers.ToImmutableSortedDictionary()));

@@ -124,6 +124,9 @@ internal sealed class ContentAddressedStore
         return hashes;
     }
 
+    /// <summary>Returns the path of a .torrent's <see cref="InfoHashFile"/>.</summary>
+    public string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
+
     private string GetPath(Hash256 hash)
     {
         var name = hash.ToString();

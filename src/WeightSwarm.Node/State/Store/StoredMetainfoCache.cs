@@ -16,6 +16,8 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     private const long MaxCachedBytes = 8 << 20;
     // Kept whatever their size, so that a few readers of large models do not evict each other on every piece.
     private const int MinCached = 4;
+    // Hashing a .torrent with fewer pieces is as quick as reading its cached info-hashes.
+    private const int MinPiecesForInfoHashFile = 1024;
 
     // Most recently used first.
     private readonly List<(Hash256 Hash, Metainfo Metainfo, int Bytes)> _cached = [];
@@ -35,15 +37,20 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     {
         if (!metainfo.HasHashes || store.GetSize(hash) is null) return metainfo;
         _isValid[hash] = true;
-        return metainfo.WithoutHashes(() => Load(hash));
+        return Detach(metainfo, hash, InfoHashFile.TryRead(store.GetInfoHashPath(hash), hash));
     }
 
     /// <summary>
     /// Reads a stored .torrent's file list, leaving the slow check of its piece layers until they are first used.
     /// Returns null if the file is missing or invalid.
     /// </summary>
-    public Metainfo? ReadDetached(Hash256 hash) => !_isValid.GetValueOrDefault(hash, true) ? null
-        : store.Use(hash, bytes => Metainfo.ParseTrusted(bytes).Metainfo?.WithoutHashes(() => Load(hash)));
+    public Metainfo? ReadDetached(Hash256 hash)
+    {
+        if (!_isValid.GetValueOrDefault(hash, true)) return null;
+        var known = InfoHashFile.TryRead(store.GetInfoHashPath(hash), hash);
+        return store.Use(
+            hash, bytes => Metainfo.ParseTrusted(bytes, known).Metainfo is { } read ? Detach(read, hash, known) : null);
+    }
 
     /// <summary>Reads a stored .torrent without parsing or caching it.</summary>
     /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or corrupt.</exception>
@@ -65,6 +72,14 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     /// <summary>Returns and forgets the files that could not be loaded. Their models cannot be served.</summary>
     public List<Hash256> TakeFailed() =>
         _failed.IsEmpty ? [] : [.. _failed.Keys.Where(hash => _failed.TryRemove(hash, out _))];
+
+    private Metainfo Detach(Metainfo metainfo, Hash256 hash, InfoHashes? cached)
+    {
+        var detached = metainfo.WithoutHashes(() => Load(hash));
+        if (cached is null && detached.Pieces >= MinPiecesForInfoHashFile)
+            InfoHashFile.TryWrite(store.GetInfoHashPath(hash), hash, detached);
+        return detached;
+    }
 
     /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or invalid.</exception>
     private Metainfo Load(Hash256 hash)

@@ -5,6 +5,7 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
@@ -75,6 +76,45 @@ public sealed class StoredHashesTests : IAsyncDisposable
 
         Assert.Throws<PieceHashesUnavailableException>(metainfo.WithHashes);
         Assert.Single(_rig.Store.Content.Metainfos.TakeFailed());
+    }
+
+    [Fact]
+    public void CachedInfoHashes_AreUsedInsteadOfHashing()
+    {
+        var (hash, other) = (_rig.Content.Entry.MetainfoHash, Metainfo.Parse(CreateHybrid(pieces: 2)).Metainfo!);
+        InfoHashFile.TryWrite(_rig.Store.Content.GetInfoHashPath(hash), hash, other);
+
+        AssertSameInfoHashes(other, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
+    }
+
+    [Fact]
+    public void CachedInfoHashes_ThatAreDamagedOrBelongToAnotherTorrent_AreReplaced()
+    {
+        var torrent = CreateHybrid(pieces: 1024);
+        var (full, hash) = (Metainfo.Parse(torrent).Metainfo!, _rig.Store.Content.Put(torrent));
+        var (cache, path) = (_rig.Store.Content.Metainfos, _rig.Store.Content.GetInfoHashPath(hash));
+        cache.Detach(full, hash);
+        var intact = File.ReadAllBytes(path);
+        InfoHashFile.TryWrite(path, _rig.Content.Entry.MetainfoHash, _rig.Content.Metainfo);
+        byte[] foreign = File.ReadAllBytes(path), flipped = [.. intact];
+        flipped[40] ^= 1;
+
+        foreach (var content in new[] { intact, foreign, flipped, intact[..50], [] })
+        {
+            File.WriteAllBytes(path, content);
+            AssertSameInfoHashes(full, cache.ReadDetached(hash)!);
+            Assert.Equal(intact, File.ReadAllBytes(path));
+        }
+    }
+
+    private static byte[] CreateHybrid(int pieces) =>
+        NaiveTorrent.Build("m", NaiveTorrent.Leaf, ("a", new byte[pieces * NaiveTorrent.Leaf])).Bytes;
+
+    private static void AssertSameInfoHashes(Metainfo expected, Metainfo actual)
+    {
+        Assert.Equal(expected.InfoHashV2, actual.InfoHashV2);
+        Assert.Equal<byte>(expected.InfoHashV1, actual.InfoHashV1);
+        Assert.Equal<byte>(expected.GetVersion1InfoHash(), actual.GetVersion1InfoHash());
     }
 
     [Fact]
