@@ -27,11 +27,11 @@ internal sealed class ControlServer(StateFolder state, ControlService service, S
     {
         services.AddSingleton(startup);
         services.AddPlainGrpc(MaxRequestBytes);
+        services.AddGrpcService(V1.Control.BindService(service));
         services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
     }
 
-    protected override void Map(WebApplication app) =>
-        app.MapGrpcService(V1.Control.BindService(service));
+    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcServiceBinding>();
 
     protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
 }

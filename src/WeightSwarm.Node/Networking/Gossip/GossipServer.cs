@@ -67,10 +67,10 @@ internal sealed class GossipServer(
         .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
+        .AddGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
-    protected override void Map(WebApplication app) =>
-        app.MapGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)));
+    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcServiceBinding>();
 
     private sealed class GossipService(GossipStreamTable sessions, GossipAdmissionControl gate) : V1.Gossip.GossipBase
     {

@@ -1,4 +1,6 @@
 using Grpc.AspNetCore.Server;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace WeightSwarm.Node.Platform.Runtime;
@@ -15,5 +17,12 @@ internal static class GrpcHostingExtensions
         services.AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
         // gRPC adds gzip and deflate to an empty list during configuration, so clear the list afterwards.
         services.PostConfigure<GrpcServiceOptions>(options => options.CompressionProviders.Clear());
+    }
+
+    /// <summary>Registers the listener's only service, to be mapped as <see cref="GrpcServiceBinding"/>.</summary>
+    public static IServiceCollection AddGrpcService(this IServiceCollection services, ServerServiceDefinition service)
+    {
+        var binding = new GrpcServiceBinding(service);
+        return services.AddSingleton(binding).AddSingleton<IServiceMethodProvider<GrpcServiceBinding>>(binding);
     }
 }
