@@ -40,7 +40,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         var version = -1L;
         while (true)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, stopping);
+            await clock.WaitForPollAsync(TimeSpan.FromSeconds(1), stopping);
             if (version == inbox.CatalogueVersion && clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) continue;
             version = inbox.CatalogueVersion;
             await UpdateAsync(stopping);

@@ -16,10 +16,10 @@ internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
     /// <summary>Measures the lag every second until cancelled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_interval, clock.Time);
         var beforeMs = clock.Now.MonotonicMs;
-        while (await timer.WaitForNextTickAsync(stopping))
+        while (true)
         {
+            await clock.WaitForPollAsync(_interval, stopping);
             var atMs = clock.Now.MonotonicMs;
             ReportLag(atMs - beforeMs - (long)_interval.TotalMilliseconds);
             beforeMs = atMs;

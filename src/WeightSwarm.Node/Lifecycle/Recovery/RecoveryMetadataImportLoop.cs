@@ -37,7 +37,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
                 if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= clock.Now.MonotonicMs)
                     _dueMs[donation.Id] =
                         TryImport(donation, stopping) ? long.MaxValue : clock.Now.MonotonicMs + RetryMs;
-            await Task.Delay(_interval, clock.Time, stopping);
+            await clock.WaitForPollAsync(_interval, stopping);
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class DiagnosticMonitor(
         var (started, version, timings) = (clock.Now, -1L, Timings.Real);
         do
         {
-            await Task.Delay(_step, clock.Time, stopping);
+            await clock.WaitForPollAsync(_step, stopping);
             if (version == inbox.CatalogueVersion) continue;
             version = inbox.CatalogueVersion;
             timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;

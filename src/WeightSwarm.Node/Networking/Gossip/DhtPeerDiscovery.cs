@@ -67,7 +67,7 @@ internal sealed partial class DhtPeerDiscovery(
             var (port, isUp) = (endpoints.OutsidePorts.Gossip, !options.IsBound || bound is not null);
             if (network is { } id && isUp && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
                 await RunRoundAsync(GetDhtKey(id), port, stopping);
-            await Task.Delay(alone || network is null ? _pollInterval : _idlePollInterval, clock.Time, stopping);
+            await clock.WaitForPollAsync(alone || network is null ? _pollInterval : _idlePollInterval, stopping);
         }
     }
 

@@ -60,9 +60,8 @@ internal sealed partial class HostNameResolver(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
         var (resolvedMs, previous) = (0L, (Snapshot?)null);
-        do
+        for (; ; await clock.WaitForPollAsync(_pollInterval, stopping))
         {
             if (await inbox.QueryAsync(TakeSnapshot, stopping) is not { } now) continue;
             if (now.Network != previous?.Network) _addresses.Clear();
@@ -76,7 +75,6 @@ internal sealed partial class HostNameResolver(
                 .Select(name => ResolveMemberAsync(now.Network, name, dialNow: false, stopping))
                 .Append(ResolveAnnouncedHostAsync(stopping)));
         }
-        while (await timer.WaitForNextTickAsync(stopping));
     }
 
     private static Snapshot? TakeSnapshot(SwarmCore? core)

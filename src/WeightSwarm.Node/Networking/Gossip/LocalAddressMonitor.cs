@@ -48,9 +48,9 @@ internal sealed partial class LocalAddressMonitor(
             if (!LocalInterface.TryRestrict(probe, "lo"))
                 LogCannotRestrict(options.ListenText);
         if (_bound is null) LogDown(options.ListenText);
-        using var timer = new PeriodicTimer(_boundPollInterval, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping))
+        while (true)
         {
+            await clock.WaitForPollAsync(_boundPollInterval, stopping);
             var now = BoundInterfaceFinder.Find(options);
             if (now == _bound) continue;
             _bound = now;

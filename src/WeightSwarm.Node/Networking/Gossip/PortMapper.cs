@@ -54,7 +54,7 @@ internal sealed partial class PortMapper(
                 announced = ports;
             }
             seen = ports;
-            await Task.Delay(_pollInterval, clock.Time, stopping);
+            await clock.WaitForPollAsync(_pollInterval, stopping);
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed partial class TransferPauseLoop(
             void Wake() => capReached.TrySetResult();
             traffic.CapReached += Wake;
             await ApplyAsync(stopping);
-            await Task.WhenAny(capReached.Task, Task.Delay(_interval, clock.Time, stopping));
+            await Task.WhenAny(capReached.Task, clock.WaitForPollAsync(_interval, stopping));
             traffic.CapReached -= Wake;
             stopping.ThrowIfCancellationRequested();
         }

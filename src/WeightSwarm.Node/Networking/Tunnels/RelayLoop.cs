@@ -27,9 +27,8 @@ internal sealed class RelayLoop(
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         if (!policy.UsesRelays) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-        using var timer = new PeriodicTimer(_interval, clock.Time);
         var ticks = 0L;
-        do
+        while (true)
         {
             var isBehindNat = await inbox.QueryAsync(core => core?.IsBehindNat, stopping);
             relay.SetRate(settings.Latest.Get<int>(SettingTable.RelayRate));
@@ -41,7 +40,7 @@ internal sealed class RelayLoop(
             if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await inbox.QueryAsync(
                 core => core?.View is { } view ? RelaySelector.Select(view, core.Self) : [], stopping) is [var own, ..])
                 connector.ConnectInBackground(own);
+            await clock.WaitForPollAsync(_interval, stopping);
         }
-        while (await timer.WaitForNextTickAsync(stopping));
     }
 }

@@ -4,6 +4,7 @@ namespace WeightSwarm.Node.Platform.Runtime;
 public sealed class Clock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
+    private readonly PollTicker _polls = new(time);
 
     /// <summary>
     /// The current time. The monotonic clock starts at one day, not zero, so that times well before startup can be
@@ -14,4 +15,11 @@ public sealed class Clock(TimeProvider time)
 
     /// <summary>The time provider, for timers.</summary>
     public TimeProvider Time => time;
+
+    /// <summary>
+    /// Waits for a polling loop's next turn, which all loops take on whole seconds. The wait is up to a second shorter
+    /// than <paramref name="interval"/>, so it is unsuitable for timeouts.
+    /// </summary>
+    public Task WaitForPollAsync(TimeSpan interval, CancellationToken cancellation) =>
+        _polls.WaitAsync(interval, cancellation);
 }

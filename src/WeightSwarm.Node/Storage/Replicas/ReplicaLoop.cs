@@ -70,8 +70,11 @@ internal sealed class ReplicaLoop(
 
     private async Task PumpRefreshesAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_refreshInterval, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping)) queue.Post(new ReplicaWorkQueue.Refresh());
+        while (true)
+        {
+            await clock.WaitForPollAsync(_refreshInterval, stopping);
+            queue.Post(new ReplicaWorkQueue.Refresh());
+        }
     }
 
     private async Task ProcessQueueAsync(CancellationToken stopping)

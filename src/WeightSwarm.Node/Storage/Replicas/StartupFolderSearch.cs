@@ -17,9 +17,9 @@ internal sealed class StartupFolderSearch(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping))
+        while (true)
         {
+            await clock.WaitForPollAsync(_pollInterval, stopping);
             if (await inbox.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
                 is not { } waiting) continue;
             try

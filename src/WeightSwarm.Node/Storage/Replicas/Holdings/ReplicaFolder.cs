@@ -15,6 +15,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <param name="files">The layout of the files in this folder.</param>
 internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string saveFolder, ModelDiskLayout files)
 {
+    // The last path found to contain this folder, so that a poll of every model need not build each one's path.
+    private string? _donationPath;
+
     public LocalModelKey Key => key;
 
     public Guid? Donation => donation;
@@ -61,5 +64,13 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// <summary>Whether this is the folder in a donation and nothing about that donation's disk has changed.</summary>
     public bool Matches(DonatedFolderStatus? status) => status is { State: not DonatedFolderState.Away }
         && (status.Volume, status.IsWritable) == (Volume, IsWritable)
-        && key.Folder == DonatedFolderStructure.GetModelFolder(status.Donation.Path, key.Model);
+        && IsIn(status.Donation.Path);
+
+    private bool IsIn(string donationPath)
+    {
+        if (ReferenceEquals(donationPath, _donationPath)) return true;
+        if (key.Folder != DonatedFolderStructure.GetModelFolder(donationPath, key.Model)) return false;
+        _donationPath = donationPath;
+        return true;
+    }
 }

@@ -33,7 +33,7 @@ internal sealed partial class UnrecordedReplicaFinder(
             var inputs = await ReadInputsAsync(stopping);
             await SearchAsync(stopping);
             var dueMs = clock.Now.MonotonicMs + inputs.Timings.PlanMs;
-            do await Task.Delay(_pollInterval, clock.Time, stopping);
+            do await clock.WaitForPollAsync(_pollInterval, stopping);
             while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
         }
     }

@@ -44,7 +44,7 @@ internal sealed class DhtAnnounceLoop(
             }
             if (next.Count > 0) continue;
             if (clock.Now.MonotonicMs - startedMs >= DhtAnnounceRound.GetLengthMs(torrents)) return;
-            await Task.Delay(_pollInterval, clock.Time, stopping);
+            await clock.WaitForPollAsync(_pollInterval, stopping);
         }
     }
 
