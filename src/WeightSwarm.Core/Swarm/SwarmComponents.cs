@@ -50,6 +50,7 @@ internal sealed class SwarmComponents
         Replication = new ReplicationState(Self, Outbox, Publisher);
         Releases = new ReplicaDeletionManager(
             Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
+        Cache = new ReaderCacheManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Timed = new TimedHashChallenger(Self, Outbox, dependencies.Secret);
         Progress = new FetchProgressChallenger(Outbox, Views, dependencies.Secret);
@@ -68,6 +69,10 @@ internal sealed class SwarmComponents
         Replication.Republish();
         Audits.Republish();
     }
+
+    /// <summary>Updates the free space in the node record. It includes what the reader cache can give up.</summary>
+    public void AdvertiseFreeSpace() => Node.OnFreeSpaceChanged(Replication.Space is { IsPaused: false } space
+        ? space with { FreeBytes = space.FreeBytes + Replication.SpareCacheBytes } : Replication.Space);
 
     public NodeId Self { get; }
     public CurrentInputTime Time { get; }
@@ -98,6 +103,7 @@ internal sealed class SwarmComponents
     /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }
     public ReplicaDeletionManager Releases { get; }
+    public ReaderCacheManager Cache { get; }
     public AuditRunner Audits { get; }
     public TimedHashChallenger Timed { get; }
     public FetchProgressChallenger Progress { get; }

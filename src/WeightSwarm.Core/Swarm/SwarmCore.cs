@@ -91,8 +91,8 @@ public sealed class SwarmCore
                     timings.LeaseTtlMs);
                 break;
             case CoreInput.CapacityChanged capacity:
-                _parts.Node.OnFreeSpaceChanged(capacity);
                 replication.OnFreeSpaceChanged(capacity);
+                _parts.AdvertiseFreeSpace();
                 break;
 
             case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
@@ -102,15 +102,31 @@ public sealed class SwarmCore
             case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
             case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice, timings, now); break;
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
-            case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, timings, now); break;
+            case CoreInput.ModelDropped dropped:
+                replication.Cache.OnModelDropped(dropped);
+                replication.DropModel(dropped.Model, timings, now);
+                break;
             case CoreInput.SliceProgress progress: replication.OnProgress(progress, timings, now); break;
             case CoreInput.FetchFailed failed:
-                replication.OnFetchFailed(failed.Model, failed.Slice, timings, now);
+                _parts.Cache.OnFetchFailed(failed.Model, failed.Slice, View, timings, now);
                 break;
             case CoreInput.TrashHeld trash: replication.SetTrash(trash.Model, trash.Slices); break;
 
-            case CoreInput.ReleaseDemanded demanded: _parts.Releases.SetDemands(demanded.Demands); break;
+            case CoreInput.CacheRestored saved: replication.Cache.Restore(saved.Saved); break;
+            case CoreInput.ReadStarted started: replication.Cache.OnReadStarted(started.Read); break;
+            case CoreInput.ReadEnded ended: replication.Cache.OnReadEnded(ended.Read); break;
+            case CoreInput.ModelAdded added: replication.Promote(added.Model); break;
+            case CoreInput.EvictionRequested request: _parts.Cache.OnEvictionRequested(request, View, now); break;
+            case CoreInput.EvictionEnded ended:
+                _parts.Cache.OnEvictionEnded(ended.Model, ended.Slice, View, now);
+                break;
+
+            case CoreInput.ReleaseDemanded demanded:
+                _parts.Cache.SetDemands(demanded.Demands, View, now);
+                _parts.Releases.SetDemands(demanded.Demands);
+                break;
             case CoreInput.ProofEnded proof:
+                _parts.Cache.OnProofReceived(proof, View, now);
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
@@ -228,6 +244,10 @@ public sealed class SwarmCore
 
     /// <summary>The model slices that this node stores, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
+    /// <summary>The slices that are stored only for readers, by model id. They are not in <see cref="Held"/>.</summary>
+    public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
+    /// <summary>Measures the reader cache, apart from the slices that <paramref name="read"/> needs.</summary>
+    public CacheRoom GetCacheRoom(SliceRead read) => View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>

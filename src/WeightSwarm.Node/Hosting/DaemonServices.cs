@@ -146,6 +146,9 @@ internal static class DaemonServices
         .AddSingleton<OnDemandFetcher>()
         .AddSingleton<VerifiedFileStreamer>()
         .AddSingleton<ModelFileRequestHandler>()
+        .AddSingleton<ModelTaskReader>()
+        .AddSingleton<HubFallback>()
+        .AddSingleton<OllamaRegistryHandler>()
         .AddSingleton<HuggingFaceApiEndpoint>()
         .AddSingleton<ModelRestorer>();
 

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -50,6 +52,8 @@ internal static class AdoptCommand
 
     private static async Task<ExitCode> RunAsync(Options options, Session session)
     {
+        if (options.Licence.Length > 0 && LicenceNameParser.Parse(options.Licence) is { Licence: null } invalid)
+            throw new CliException(ExitCode.Usage, "unknown-licence", invalid.Reason);
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
         var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
         var selection = DiscoveredModelSelection.Resolve(search.Models, options.Models, options.Scan);
@@ -61,52 +65,73 @@ internal static class AdoptCommand
         var skipped = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
         foreach (var row in skipped) session.PrintHint(row.SkipNotice);
-        var wanted = SelectModels(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
-        var skipCode = options.Models.Length > 0 ? ExplainSkipped(session, rows.Where(row => !row.CanBeShared))
-            : ExitCode.Ok;
+        var (wanted, skipCode) = SelectModels(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
+        if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
+            skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? skipCode : code;
     }
 
-    private static IEnumerable<ExternalToolModelFolder> GetStores(Session session, string[] folders)
+    private static List<ExternalToolModelFolder> GetStores(Session session, string[] folders)
     {
         var environment = session.Terminal.Environment;
         return folders.Select(folder => new ExternalToolModelFolder("folder", folder))
-            .Concat(KnownModelFolders.List(environment, InvokingUserHome.Find(environment, Session.IsRoot)));
+            .Concat(KnownModelFolders.List(environment, InvokingUserHome.Find(environment, Session.IsRoot))).ToList();
     }
 
     private static async Task<SurveyReply> SurveyAsync(
         DaemonConnection daemon, DiscoveredModelSelection selection, Options options, Session session)
     {
-        var request = new SurveyRequest { Models = { selection.Models.Select(ToMessage) } };
-        // Send model names to Hugging Face only if models the user did not name are about to be published.
-        if (!options.Scan && !selection.Models.All(selection.IsNamed))
+        var environment = session.Terminal.Environment;
+        var proxy = ProxyVariables.FromEnvironment(environment);
+        var request = new SurveyRequest
         {
-            request.Endpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "";
-            request.Token = HuggingFaceTokenFinder.Find(session.Terminal.Environment, isOtherHub: false);
-        }
+            Models = { selection.Models.Select(ToMessage) },
+            Endpoint = environment("HF_ENDPOINT") ?? "",
+            Proxy = new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
+            WantsLicences = !options.Scan && options.Licence.Length == 0
+                && environment("HF_HUB_OFFLINE")?.ToUpperInvariant() is not ("1" or "ON" or "YES" or "TRUE"),
+        };
+        if (options.Scan)
+            foreach (var model in request.Models) model.OllamaSetup = null;
+        // A token sends every new model's name to Hugging Face, so use it only before publishing unnamed models.
+        if (!options.Scan && !selection.Models.All(selection.IsNamed))
+            request.Token = HuggingFaceTokenFinder.Find(environment, isOtherHub: false);
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 
-    /// <summary>Selects the models to share, asking the user when interactive.</summary>
+    /// <summary>
+    /// Selects the models to share, asking the user when interactive. The code is a failure if a model that the user
+    /// named was left out.
+    /// </summary>
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
-    private static ImmutableArray<LocalModelSharingCandidate> SelectModels(
+    private static (ImmutableArray<LocalModelSharingCandidate> Rows, ExitCode Code) SelectModels(
         ImmutableArray<LocalModelSharingCandidate> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
-        // Unless the user named it, skip a model that would be rejected for lacking a name or licence.
-        var eligible = rows.Where(row => row.CanBeShared && (isNamed || row.NeedsCopy && !row.HasNoName
-            && (options.Licence.Length > 0 || !row.HasNoLicence))).ToImmutableArray();
         var shouldAsk = session.CanAsk && !options.Yes;
         if (!shouldAsk && !isNamed && !options.Yes)
             throw new CliException(
                 ExitCode.Usage, "usage",
                 "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
                 "lists them");
-        return shouldAsk && !eligible.IsEmpty ? ModelsToSharePrompt.Ask(session, eligible, isPrivateNetwork) : eligible;
+        rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);
+        // In a script, the daemon's errors report what prevents sharing a named model.
+        if (isNamed && !shouldAsk) return (rows, ExitCode.Ok);
+        var unknown = rows.Where(row => row.HasNoName || row.HasNoLicence && options.Licence.Length == 0).ToList();
+        foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
+        rows = rows.RemoveRange(unknown);
+        if (!shouldAsk) return (rows, ExitCode.Ok);
+        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0).ToList();
+        foreach (var same in unreadable.GroupBy(row => row.Status.Unreadable))
+            session.PrintMessage($"{string.Join(", ", same.Select(row => row.Title).Distinct())}: {same.Key}");
+        rows = rows.RemoveRange(unreadable);
+        var code = !isNamed ? ExitCode.Ok
+            : unreadable.Count > 0 ? ExitCode.Failure : unknown.Count > 0 ? ExitCode.Usage : ExitCode.Ok;
+        return (rows.IsEmpty ? rows : ModelsToSharePrompt.Ask(session, rows, isPrivateNetwork), code);
     }
 
     private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
@@ -118,7 +143,11 @@ internal static class AdoptCommand
         {
             try
             {
-                var request = new AdoptRequest { Model = ToMessage(row.Model), Licence = options.Licence };
+                var request = new AdoptRequest
+                {
+                    Model = ToMessage(row.Model),
+                    Licence = options.Licence.Length > 0 ? options.Licence : row.Status.Licence,
+                };
                 results.Add(await AddCommand.FollowAsync(
                     session, () => daemon.Client.Adopt(request, daemon.Streaming())));
             }
@@ -133,16 +162,16 @@ internal static class AdoptCommand
         return (results, worst);
     }
 
-    /// <summary>Explains why requested models are skipped. Returns a failure code if one is incomplete.</summary>
-    private static ExitCode ExplainSkipped(Session session, IEnumerable<LocalModelSharingCandidate> rows)
+    /// <summary>Explains why requested models are skipped. Returns whether one is incomplete.</summary>
+    private static bool ExplainSkipped(Session session, IEnumerable<LocalModelSharingCandidate> rows)
     {
-        var code = ExitCode.Ok;
+        var isIncomplete = false;
         foreach (var row in rows)
         {
             session.PrintMessage(row.IsShared ? $"{row.Title}: {row.StatusText}" : $"{row.Title} {row.Reason}");
-            if (!row.IsShared) code = ExitCode.VerificationFailed;
+            isIncomplete |= !row.IsShared;
         }
-        return code;
+        return isIncomplete;
     }
 
     private static FoundModelInfo ToMessage(DiscoveredModel model) => new()
@@ -153,6 +182,8 @@ internal static class AdoptCommand
         Source = model.Source,
         Path = model.Path,
         Plain = model.IsPlain,
+        Tags = { model.Tags },
+        OllamaSetup = model.OllamaSetup,
         WholeCommit = model.IsCompleteCommit,
         Store = model.Store.Path,
         Files =

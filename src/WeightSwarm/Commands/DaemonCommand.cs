@@ -39,7 +39,7 @@ internal static class DaemonCommand
         try
         {
             return (ExitCode)await daemon(
-                ToDaemonOptions(settings, session.StateFolder), settings, session.Cancellation);
+                ToDaemonOptions(settings, session), settings, session.Cancellation);
         }
         catch (Exception e) when (GetErrorCode(e) is { } code)
         {
@@ -47,12 +47,13 @@ internal static class DaemonCommand
         }
     }
 
-    private static DaemonOptions ToDaemonOptions(NodeSettings settings, string stateFolder)
+    private static DaemonOptions ToDaemonOptions(NodeSettings settings, Session session)
     {
         var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<object>(SettingTable.Listen) : null;
+        var proxy = settings.GetAll<Uri>(SettingTable.HubProxy).FirstOrDefault()?.AbsoluteUri ?? "";
         return new DaemonOptions
         {
-            StateFolder = stateFolder,
+            StateFolder = session.StateFolder,
             Listen = listen as IPAddress ?? IPAddress.Any,
             ListenInterface = listen as string ?? "",
             OnlyIPv4 = listen?.Equals(IPAddress.Any) == true,
@@ -65,6 +66,12 @@ internal static class DaemonCommand
             AnnouncedTorrentPort = GetOptionalPort(settings, SettingTable.AnnounceTorrentPort),
             LocalOrigins = settings.Get<bool>(SettingTable.LocalOrigins),
             DhtNodes = settings.GetAll<string>(SettingTable.DhtNodes) is { IsEmpty: false } nodes ? [.. nodes] : [],
+            Proxies = new ProxySettings
+            {
+                Configured = new ProxyVariables(
+                    proxy, proxy, string.Join(',', settings.GetAll<string>(SettingTable.HubNoProxy))),
+                Inherited = ProxyVariables.FromEnvironment(session.Terminal.Environment),
+            },
         };
     }
 

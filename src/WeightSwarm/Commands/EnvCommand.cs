@@ -1,3 +1,6 @@
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -5,6 +8,9 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>env</c>: prints the settings that point other programs at the daemon.</summary>
 internal static class EnvCommand
 {
+    // Stops clients from sending the user's Hugging Face token.
+    private const string WithholdToken = "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1";
+
     // The first entry is the default, because most programs read these variables.
     private static readonly (string Tool, Func<string, string[]> Lines)[] _tools =
     [
@@ -13,6 +19,8 @@ internal static class EnvCommand
         ("vllm", ForPython),
         // MODEL_ENDPOINT takes precedence over HF_ENDPOINT.
         ("llama.cpp", url => [$"export MODEL_ENDPOINT={url}/"]),
+        // Ollama has no such setting: the server is part of a model's name.
+        ("ollama", url => [$"ollama pull --insecure {new Uri(url).Authority}/ORG/MODEL:Q4_K_M"]),
         ("transformers.js", url => [$"env.remoteHost = \"{url}/\";"]),
         ("huggingface.js", url => [$"await snapshotDownload({{ repo: \"ORG/MODEL\", hubUrl: \"{url}\" }});"]),
     ];
@@ -39,19 +47,42 @@ internal static class EnvCommand
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
         var url = FormattableString.Invariant($"http://127.0.0.1:{reply.Ports.Http}");
         var lines = _tools.First(one => options.Tool is null || one.Tool == options.Tool).Lines(url);
+        var hub = await GetFallbackHubAsync(daemon);
+        // Gated and private models load from the fallback hub only with the user's token.
+        if (hub.Length > 0) lines = [.. lines.Where(line => line != WithholdToken)];
         session.Print("env",
             json =>
             {
                 json.WriteString("url", url);
+                if (hub.Length > 0) json.WriteString("fallback", hub);
                 json.WriteStartArray("lines");
                 foreach (var line in lines) json.WriteStringValue(line);
                 json.WriteEndArray();
             },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
+        // Under eval, the hint would appear in every new shell.
+        if (!session.Terminal.OutIsTerminal) return ExitCode.Ok;
+        session.PrintHint(hub.Length > 0
+            ? $"Requests for uncatalogued models go to {hub}, with your Hugging Face token if you have one."
+            : "Only catalogued models will load. To get the others from Hugging Face, set hub.fallback: add "
+                + "fallback = \"https://huggingface.co\" under [hub] in the configuration, and run "
+                + "'weightswarm config reload'.");
         return ExitCode.Ok;
     }
 
-    // The second variable stops clients from sending the user's Hugging Face token.
-    private static string[] ForPython(string url) =>
-        [$"export HF_ENDPOINT={url}", "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1"];
+    /// <summary>Returns the daemon's fallback hub; empty if it has none or does not report its settings.</summary>
+    private static async Task<string> GetFallbackHubAsync(DaemonConnection daemon)
+    {
+        try
+        {
+            var reply = await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
+            return reply.Settings.FirstOrDefault(one => one.Name == SettingTable.HubFallback.Name)?.Value ?? "";
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
+        {
+            return "";
+        }
+    }
+
+    private static string[] ForPython(string url) => [$"export HF_ENDPOINT={url}", WithholdToken];
 }

@@ -75,7 +75,8 @@ internal static class ExportCommand
         var target = _targets[options.To];
         var folder = options.Folder ?? GetDefaultFolder(target.Tool, session);
         using var daemon = await session.ConnectAsync();
-        var model = await daemon.Client.LocateAsync(new LocateRequest { Model = options.Model }, daemon.Unary());
+        var request = new LocateRequest { Model = options.Model, Files = { options.Files } };
+        var model = await daemon.Client.LocateAsync(request, daemon.Unary());
         var layout = target.Layout(model, options.Files);
         session.AfterInterrupt = "run the same command again to resume";
         try

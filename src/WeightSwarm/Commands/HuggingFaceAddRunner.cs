@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -61,7 +62,7 @@ internal static class HuggingFaceAddRunner
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
-                preview.MergeFrom(await daemon.Client.PreviewAsync(request, daemon.Streaming()));
+                preview.MergeFrom(await JobWaitNotices.PreviewAsync(daemon, session, request));
             var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return AddPreviewReport.Print(session, preview);
@@ -88,11 +89,16 @@ internal static class HuggingFaceAddRunner
         DaemonConnection daemon, Session session, IReadOnlyList<AddRequest> requests, IReadOnlyList<AddResult> earlier)
     {
         var jobs = new ConcurrentDictionary<string, JobInfo>();
+        var notices = session.Terminal.ErrorIsTerminal ? null : new JobWaitNotices(session);
         try
         {
             // Start all jobs now, so that the terminal can be closed before the first one finishes.
             var outcomes = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
-                request => AddAsync(daemon, request, job => Report(report, jobs, request.Path, job)))));
+                request => AddAsync(daemon, request, job =>
+                {
+                    notices?.Observe(job);
+                    Report(report, jobs, request.Path, job);
+                }))));
             return Print(session, requests, outcomes, earlier);
         }
         catch (Exception) when (session.Cancellation.IsCancellationRequested)
@@ -107,7 +113,7 @@ internal static class HuggingFaceAddRunner
         try
         {
             var reply = await daemon.Client.JobsAsync(new JobsRequest(), daemon.UnaryAfterInterrupt());
-            return [.. reply.Jobs.Where(job => job.EndedMs == 0)];
+            return [.. reply.Jobs.Where(job => job.EndedMs == 0 && !job.Preview)];
         }
         catch (RpcException)
         {
@@ -219,6 +225,7 @@ internal static class HuggingFaceAddRunner
                 Force = options.Force,
                 FromTorrent = TorrentArgument.ToSource(model),
             };
+        var proxy = ProxyVariables.FromEnvironment(environment);
         return new AddRequest
         {
             // Makes a daemon without Hugging Face support report an invalid path.
@@ -234,6 +241,8 @@ internal static class HuggingFaceAddRunner
                 Endpoint = environment("HF_ENDPOINT") ?? "",
                 Files = { options.Files },
                 Token = HuggingFaceTokenFinder.Find(environment, options.Hub.Length > 0),
+                Proxy = proxy == ProxyVariables.None ? null
+                    : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
             },
         };
     }

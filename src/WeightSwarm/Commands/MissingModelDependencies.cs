@@ -47,7 +47,7 @@ internal static class MissingModelDependencies
     {
         try
         {
-            return (await daemon.Client.PreviewAsync(createRequest(needed.Model), daemon.Streaming())).Models[0];
+            return (await JobWaitNotices.PreviewAsync(daemon, session, createRequest(needed.Model))).Models[0];
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {

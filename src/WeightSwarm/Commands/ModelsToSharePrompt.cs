@@ -13,6 +13,10 @@ internal static class ModelsToSharePrompt
     {
         var error = session.Terminal.Error;
         AdoptReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
+        foreach (var row in rows.Where(row => row.Status.Licence.Length > 0))
+            session.PrintMessage($"{row.Title} states no licence here; Hugging Face gives {row.Status.Licence}");
+        foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
+            session.PrintMessage($"{row.Title} {row.PrivateReason}");
         session.PrintMessage(AddPreviewReport.DescribeAudience(isPrivateNetwork));
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Export.ToolCaches;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -13,12 +14,14 @@ internal static class ExportFileSelector
     private const string Projector = "mmproj";
 
     /// <summary>Selects the files to export to Ollama and maps them to paths in its model folder.</summary>
-    /// <exception cref="CliException">The GGUF file is ambiguous or not stored on this node.</exception>
+    /// <exception cref="CliException">The GGUF file is ambiguous, split or not stored on this node.</exception>
     public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
         var files = SelectFiles(model, globs).Where(ToolCacheLayoutBuilder.IsGguf).ToList();
-        var projectors = files.Where(IsProjector).ToList();
-        var weights = files.Except(projectors).ToList();
+        var projectors = files.FindAll(IsProjector);
+        var weights = files.Except(projectors).Where(file => !OllamaLayoutBuilder.IsExtraLayer(model, file)).ToList();
+        if (weights.Count > 0 && weights.TrueForAll(IsShard)) throw CreateSplitError(model, weights[0]);
+        weights.RemoveAll(IsShard);
         if (weights.Count == 0)
             throw new CliException(
                 ExitCode.Refused, "no-gguf",
@@ -30,9 +33,9 @@ internal static class ExportFileSelector
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
                     + ShellQuoting.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
-        var projector = projectors.Count == 1 ? projectors[0] : null;
-        EnsureLocal(model, projector is null ? weights : [weights[0], projector]);
-        return ToolCacheLayoutBuilder.CreateForOllama(model, weights[0], projector);
+        var layout = OllamaLayoutBuilder.Create(model, weights[0], projectors.Count == 1 ? projectors[0] : null);
+        EnsureLocal(model, [.. layout.Files.Select(file => file.Source)]);
+        return layout;
     }
 
     /// <summary>
@@ -45,6 +48,7 @@ internal static class ExportFileSelector
         var files = SelectFiles(model, globs);
         if (globs.Length == 0 && files.Exists(ToolCacheLayoutBuilder.IsGguf))
             files = files.FindAll(ToolCacheLayoutBuilder.IsGguf);
+        files = AddOtherShards(model, files);
         EnsureLocal(model, files);
         return ToolCacheLayoutBuilder.CreateForLmStudio(model, files);
     }
@@ -53,7 +57,7 @@ internal static class ExportFileSelector
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
     {
-        var files = SelectFiles(model, globs);
+        var files = AddOtherShards(model, SelectFiles(model, globs));
         EnsureLocal(model, files);
         return ToolCacheLayoutBuilder.CreateForHubCache(model, files);
     }
@@ -68,6 +72,33 @@ internal static class ExportFileSelector
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
                 + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
     }
+
+    /// <summary>Completes each split GGUF, because no program can load only some of its shards.</summary>
+    private static List<LocatedFileInfo> AddOtherShards(LocateReply model, List<LocatedFileInfo> files)
+    {
+        var all = model.Files.ToDictionary(file => file.Path);
+        var shards = files.Where(IsShard).Select(file => ShardFileName.Parse(file.Path)!).DistinctBy(set => set.SetKey)
+            .SelectMany(set => Enumerable.Range(1, set.Total).Select(set.GetSiblingPath))
+            .Select(path => all.GetValueOrDefault(path) ?? throw new CliException(
+                ExitCode.Incomplete, "not-here",
+                $"{model.Model.Name} was added without '{path}', and a split GGUF needs every shard: add the whole " +
+                $"model with `weightswarm add {ShellQuoting.Quote(model.Model.Name)}`"));
+        return [.. files.Union(shards)];
+    }
+
+    private static CliException CreateSplitError(LocateReply model, LocatedFileInfo shard)
+    {
+        var first = ShardFileName.Parse(shard.Path)!.GetSiblingPath(1);
+        return new CliException(
+            ExitCode.Refused, "split-gguf",
+            $"'{shard.Path}' is one shard of a split GGUF, and Ollama loads only whole files; use --to hf-cache for " +
+            $"llama.cpp, or run `weightswarm restore {ShellQuoting.Quote(model.Model.InfoHashV2)} DIR` and join the " +
+            $"shards for 'ollama create' with `llama-gguf-split --merge {ShellQuoting.Quote($"DIR/{first}")} " +
+            "model.gguf`");
+    }
+
+    private static bool IsShard(LocatedFileInfo file) =>
+        ToolCacheLayoutBuilder.IsGguf(file) && ShardFileName.Parse(file.Path) is { Total: > 1 };
 
     private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
     {

@@ -70,7 +70,8 @@ internal sealed class ExternalToolModelWriter(string root, ExportFolderTree tree
 
     private bool IsPresent(ToolCacheMetadataFile text) => Inspect(ResolvePath(text.Path), at =>
         FileChangeStamp.Read(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
-            && File.ReadAllText(at).Contains(text.SignificantText, StringComparison.Ordinal));
+            && Encoding.UTF8.GetString(File.ReadAllBytes(at)) is var existing
+            && text.SignificantParts.All(part => existing.Contains(part, StringComparison.Ordinal)));
 
     /// <summary>Whether anything exists at the path, including a dangling symbolic link.</summary>
     private bool Exists(string path) => Inspect(path, at => FileMetadata.Read(at) is not null);

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -36,10 +35,7 @@ internal static class AdoptReport
         foreach (var row in weights.Where(row => row.Reason.Length > 0 && !row.IsShared))
             text.Line($"{row.Title} {row.Reason}");
         foreach (var row in weights.Where(row => row.CanBeShared && (row.HasNoName || row.HasNoLicence)))
-            text.Line(row.HasNoName
-                ? $"Cannot identify {row.Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
-                : $"The licence of {row.Title} is unknown: share it with `weightswarm adopt " +
-                    $"{ShellQuoting.Quote(row.Title)} --licence SPDX`");
+            text.Line(row.UnknownNotice);
         foreach (var row in weights.Where(row => row.CanBeShared && row.PrivateReason.Length > 0))
             text.Line(row.SkipNotice);
         foreach (var unreadable in rows.Select(row => row.Status.Unreadable).Where(why => why.Length > 0).Distinct())

@@ -34,6 +34,8 @@ internal static class DonatedFolderReport
             item.WriteOptional("reason", donation.Reason);
             item.WriteNumber("slices_held", donation.SlicesHeld);
             item.WriteNumber("bytes_held", donation.BytesHeld);
+            item.WriteNumber("slices_cached", donation.SlicesCached);
+            item.WriteNumber("cached_bytes", donation.CachedBytes);
             item.WriteNumber("slices_in_trash", donation.SlicesTrash);
             item.WriteNumber("trash_bytes", donation.TrashBytes);
             item.WriteTime("deadline", donation.DeadlineMs);
@@ -57,5 +59,7 @@ internal static class DonatedFolderReport
                 donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
         }
         text.Table(table);
+        if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)
+            text.Fact("Cached", $"{ByteSize.Format(cached)} for programs that load models; not counted as copies");
     }
 }

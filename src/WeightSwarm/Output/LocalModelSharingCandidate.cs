@@ -22,7 +22,16 @@ internal sealed record LocalModelSharingCandidate(DiscoveredModel Model, Standin
     public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
 
     /// <summary>Whether the model is uncatalogued and its licence is unknown.</summary>
-    public bool HasNoLicence => Status.Model.Length == 0 && Model.Licence.Length == 0;
+    public bool HasNoLicence => Status.Model.Length == 0 && Licence.Length == 0;
+
+    /// <summary>The licence in the model's files or, failing that, on Hugging Face; empty if unknown.</summary>
+    public string Licence => Model.Licence.Length > 0 ? Model.Licence : Status.Licence;
+
+    /// <summary>Message that says whether the name or the licence is missing, and how to supply it.</summary>
+    public string UnknownNotice => HasNoName
+        ? $"Cannot identify {Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
+        : $"The licence of {Title} is unknown: share it with `weightswarm adopt {ShellQuoting.Quote(Title)} " +
+            "--licence SPDX`";
 
     /// <summary>
     /// Why the model may be private, as a phrase to follow its name; empty if there is no such sign. Such a model is

@@ -93,10 +93,10 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
         http.DefaultRequestHeaders.Range = new RangeHeaderValue(0, 0);
         foreach (var name in models.Select(model => model.Entry.Model))
         {
-            var (before, watch) = (GetStatus(), Stopwatch.StartNew());
-            var url = $"http://127.0.0.1:{before.Ports.Http}/{name}/resolve/main/{SparseModel.GetFileName(0)}";
+            var (port, before, watch) = (GetStatus().Ports.Http, CountStoredSlices(), Stopwatch.StartNew());
+            var url = $"http://127.0.0.1:{port}/{name}/resolve/main/{SparseModel.GetFileName(0)}";
             // Requests fail until gossip has delivered the model's entry and its holder.
-            while (GetStatus().SlicesHeld <= before.SlicesHeld)
+            while (CountStoredSlices() <= before)
             {
                 using var response = await http.GetAsync(url);
                 CheckProgress(watch, $"has no part of {name} (HTTP status {response.StatusCode})");
@@ -137,6 +137,9 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
         Command.GetOutput(DaemonProcess.Executable, ["--state", state, .. arguments]);
 
     private StatusReply GetStatus() => Daemon.Control.Status(new StatusRequest());
+
+    private long CountStoredSlices() => Daemon.Control.Donations(new DonationsRequest()).Donations
+        .Sum(donation => donation.SlicesHeld + donation.SlicesCached);
 
     /// <summary>Returns the bytes that <c>status</c> reports as held, or null if the command fails.</summary>
     private long? ReadHeldBytes() =>

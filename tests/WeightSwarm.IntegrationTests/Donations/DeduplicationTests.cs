@@ -44,15 +44,19 @@ public sealed class DeduplicationTests
         await swarm.DonateAsync(Donor, "100MB");
         using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[Donor].HttpPort}") };
         await client.GetByteArrayAsync("/org/m1/resolve/main/weights1.bin");
+        await swarm[Donor].AskAsync("pin", "org/m1");
         await swarm.WaitForCopiesAsync(swarm[Donor], "org/m1", 2);
+        await swarm[Donor].AskAsync("unpin", "org/m1");
         client.DefaultRequestHeaders.Range = new(0, 1000);
         await client.GetByteArrayAsync("/org/m2/resolve/main/weights2.bin");
         Assert.Equal([2, 2], GetWeightFiles(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
         await swarm.UntilAsync(
+            async () => await Swarm.CountCachedSlicesAsync(swarm[Donor]) == 1, "the slice to be cached", "org/m2");
+        // Without the whole copy, the network needs the cached slice.
+        await swarm[0].AskAsync("unshare", "org/m2");
+        await swarm.UntilAsync(
             async () => (await HeldSlices.GetAsync(swarm[Donor], "org/m2", swarm[Donor])).Count == 1,
             "the slice to be held", "org/m2");
-        // Beside a whole copy, the slice would be trimmed as a fragment.
-        await swarm[0].AskAsync("unshare", "org/m2");
 
         await swarm[Donor].AskAsync("unshare", "org/m1");
         await swarm.UntilAsync(

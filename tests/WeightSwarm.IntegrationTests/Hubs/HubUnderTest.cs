@@ -110,6 +110,11 @@ internal sealed class HubUnderTest : IAsyncDisposable
             ["api", "models", var org, var model, "tree", ..] => ServeTreeAsync(context, $"{org}/{model}"),
             ["api", "models", var org, var model] => ServeInfoAsync(context, $"{org}/{model}", "main"),
             ["api", "models", var org, var model, "revision", var at] => ServeInfoAsync(context, $"{org}/{model}", at),
+            ["api", "models", var org, var model, "auth-check"] =>
+                _models.GetValueOrDefault($"{org}/{model}") is { IsGated: true }
+                && context.Request.Headers.Authorization != $"Bearer {Token}"
+                    ? SendErrorAsync(context, 401, "GatedRepo", "Access to this model is restricted.")
+                    : Task.CompletedTask,
             [var org, var model, "info", "refs"] =>
                 ServeGitAsync(context, $"{org}/{model}", "--http-backend-info-refs"),
             [var org, var model, "git-upload-pack"] => ServeGitAsync(context, $"{org}/{model}"),

@@ -24,8 +24,9 @@ public sealed class TransformersTests
         var url = $"http://127.0.0.1:{swarm[1].HttpPort}";
         var weights = new FileInfo(Path.Combine(folder, Weights));
         await LoadHalfAsync(new Uri($"{url}/{Model}/resolve/main/{Weights}"), weights);
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > 1, "half of the model", Model);
-        Assert.InRange(await Swarm.CountSlicesAsync(swarm[1]), 2, await Swarm.CountSlicesAsync(swarm[0]) - 2);
+        await swarm.UntilAsync(
+            async () => await Swarm.CountCachedSlicesAsync(swarm[1]) > 1, "half of the model", Model);
+        Assert.InRange(await Swarm.CountCachedSlicesAsync(swarm[1]), 2, await Swarm.CountSlicesAsync(swarm[0]) - 2);
 
         var found = (await HubClient.RunAsync("transformers", "run.mjs", url, Model, swarm.At("cache")))
             .Succeeded().Json;

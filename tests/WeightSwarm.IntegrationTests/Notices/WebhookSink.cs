@@ -25,6 +25,7 @@ internal sealed class WebhookSink : IAsyncDisposable
             context.Response.StatusCode = Status;
             context.Response.Headers.Location = Status == StatusCodes.Status302Found ? "/elsewhere" : default;
             if (Status != StatusCodes.Status200OK) return;
+            Authorization = context.Request.Headers.Authorization.ToString();
             using var json = await JsonDocument.ParseAsync(context.Request.Body);
             _received.Enqueue(json.RootElement.Clone());
             await context.Response.WriteAsync("ok");
@@ -41,6 +42,9 @@ internal sealed class WebhookSink : IAsyncDisposable
 
     /// <summary>Number of requests to paths other than the webhook's.</summary>
     public int StrayRequests { get; private set; }
+
+    /// <summary>The Authorization header of the last accepted message.</summary>
+    public string Authorization { get; private set; } = "";
 
     /// <summary>The accepted messages.</summary>
     public IReadOnlyList<JsonElement> Received => [.. _received];

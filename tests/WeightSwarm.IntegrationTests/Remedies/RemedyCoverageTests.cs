@@ -14,6 +14,7 @@ public sealed class RemedyCoverageTests
         ["daemon-starting"] = "no command: it ends by itself",
         ["many-nodes-gone"] = "no command: it ends by itself",
         ["origin-unusable"] = "no command: other sources are used",
+        ["origin-changed"] = "no fixing command: `health` only explains, and the network makes extra copies",
         ["audits-failed"] = "no fixing command: `why` only explains, and other nodes replace the copies",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",

@@ -21,7 +21,8 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         File.WriteAllText(_swarm.At("list"), $"{page}/{First}?download=true # one file\n");
 
         var added = await _swarm[0].AskAsync("add", "--from", _swarm.At("list"));
-        Assert.Equal((1, "selection"), Describe(added));
+        // The file and the model card.
+        Assert.Equal((2, "selection"), Describe(added));
         (await _swarm[0].RunAsync("add", $"{page}/absent.bin")).Failed(2, "no-such-file", "absent.bin");
 
         CreateCache(repository, First, Second, Card);

@@ -182,7 +182,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         if (!_models.TryGetValue(model, out var parts)) return null;
         var entries = parts.Entries;
-        if (EffectiveCatalogueEntry.Select(entries.Values, _founder, Curation) is { } choice)
+        if (EffectiveCatalogueEntry.Select(entries.Values, _founder, Curation, _charter) is { } choice)
             return entries[choice.Author];
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
@@ -264,7 +264,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private ModelReplicationSnapshot? GetView(ModelRecords parts)
     {
         if (parts.View is not null) return UpdateWatched(parts.View, parts);
-        if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
+        if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation, _charter) is not { } choice)
+            return null;
         var entry = choice.Entry;
         var holders = parts.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();

@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Metadata;
 /// Maps the names of early Hugging Face models, which had no organisation, to their current ones. Thousands of adapters
 /// still use the old names.
 /// </summary>
-internal static class LegacyModelNames
+public static class LegacyModelNames
 {
     private static readonly (string Organisation, string[] Models)[] _moved =
     [

@@ -13,6 +13,8 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
     public string BaseRelation { get; init; } = "";
     /// <summary>The "library_name" value; empty if absent.</summary>
     public string Library { get; init; } = "";
+    /// <summary>The "pipeline_tag" value, such as text-generation; empty if absent.</summary>
+    public string PipelineTag { get; init; } = "";
     /// <summary>The "tags" values.</summary>
     public ImmutableArray<string> Tags { get; init; } = [];
 
@@ -36,6 +38,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
             BaseModels = ReadValues(frontMatter, "base_model"),
             BaseRelation = ReadValues(frontMatter, "base_model_relation").FirstOrDefault(""),
             Library = ReadValues(frontMatter, "library_name").FirstOrDefault(""),
+            PipelineTag = ReadValues(frontMatter, "pipeline_tag").FirstOrDefault(""),
             Tags = ReadValues(frontMatter, "tags"),
         };
     }

@@ -31,6 +31,9 @@ public sealed class ModelFileFilter
         _excluded = ParseGlobs(exclude);
     }
 
+    /// <summary>Whether the files were downloaded from a hub; see <see cref="SecretScanner.IsEssential"/>.</summary>
+    public bool IsPublished { get; init; }
+
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 

@@ -60,23 +60,25 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         || file is "merges.txt" or "tekken.json" || file.EndsWith(".model", StringComparison.Ordinal)
         || file.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Reads a config file. Malformed or oversized files are ignored.</summary>
-    public void Read(string path, ReadOnlyMemory<byte> content)
+    /// <summary>Reads a config file. Ignores it if it is too large, and returns false if it is malformed.</summary>
+    public bool Read(string path, ReadOnlyMemory<byte> content)
     {
-        if (content.Length > MaxBytes) return;
+        if (content.Length > MaxBytes) return true;
         if (path == Pipeline)
         {
             ReadSpeechPipeline(Encoding.UTF8.GetString(content.Span));
-            return;
+            return true;
         }
         try
         {
-            using var json = JsonDocument.Parse(content);
+            using var json = JsonDocument.Parse(NonFiniteNumberFilter.Apply(content));
             ReadSettings(path, json.RootElement);
+            return true;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // Invalid JSON or an unpaired surrogate in a key. File inspection reports that separately.
+            // Invalid JSON or an unpaired surrogate in a key.
+            return false;
         }
     }
 

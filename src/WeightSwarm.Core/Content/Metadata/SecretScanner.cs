@@ -11,17 +11,34 @@ public static class SecretScanner
 
     private const int MinTokenLength = 30;
 
+    private static readonly string[] _loaderSuffixes = ["config.json", ".index.json"];
+    private static readonly string[] _loaderFiles =
+    [
+        "added_tokens.json", "chat_template.json", "model_index.json", "modules.json", "special_tokens_map.json",
+        "tekken.json", "tokenizer.json", "vocab.json",
+    ];
+
     /// <summary>Returns a phrase such as "contains a private key" if the content has a secret, or else null.</summary>
     public static string? Find(ReadOnlySpan<byte> content)
     {
         if (content.Contains((byte)0)) content = RemoveZeros(content);
         if (HasToken(content, "hf_"u8) || HasToken(content, "api_org_"u8))
             return "contains a Hugging Face access token";
-        if (HasToken(content, "ghp_"u8) || HasToken(content, "github_pat_"u8)) return "contains a GitHub access token";
+        if (HasToken(content, "ghp_"u8) || HasToken(content, "github_pat_"u8, hasUnderscores: true))
+            return "contains a GitHub access token";
         return HasPrivateKey(content) ? "contains a private key" : null;
     }
 
-    private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix)
+    /// <summary>
+    /// Whether a relative path is a file that loaders need, the model card or a licence. If a hub has already published
+    /// such a file, leaving it out would damage the model.
+    /// </summary>
+    public static bool IsEssential(string path) =>
+        _loaderSuffixes.Any(suffix => path.EndsWith(suffix, StringComparison.Ordinal))
+        || _loaderFiles.Contains(path[(path.LastIndexOf('/') + 1)..]) || AccompanyingFiles.IsDocument(path);
+
+    // A token is one long run of letters and digits, unlike a name such as hf_llama3_8b_instruct_merged_step_2000.
+    private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix, bool hasUnderscores = false)
     {
         var isInWord = false;
         while (text.IndexOf(prefix) is var at and >= 0)
@@ -30,7 +47,9 @@ public static class SecretScanner
             text = text[(at + prefix.Length)..];
             var length = 0;
             while (length < text.Length && IsWordCharacter(text[length])) length++;
-            if (starts && length >= MinTokenLength && !IsPlaceholder(text[..length])) return true;
+            var end = hasUnderscores ? -1 : text[..length].IndexOf((byte)'_');
+            var token = text[..(end < 0 ? length : end)];
+            if (starts && token.Length >= MinTokenLength && !IsPlaceholder(token)) return true;
             text = text[length..];
             isInWord = length > 0;
         }

@@ -38,6 +38,7 @@ public sealed class CatalogueSearchIndex
             // The search parses a name again if its revision is unknown.
             ModelReferenceResolver.GetLastSegment(ModelReference.Parse(address.Name).Name),
             address.Name, GetStart(text), GetStart(address.Name), GetStart(address.Revision),
+            ModelReferenceResolver.GetLastSegment(address.SplitTag().Reference.Name),
             // A match by words has all of them, so the rarest is enough.
             CatalogueFuzzySearch.SplitWords(address.Name).MinBy(word => FindPostings(word).Count) ?? "",
         ];
@@ -47,6 +48,7 @@ public sealed class CatalogueSearchIndex
 
     private static IEnumerable<string> ListTerms(Entry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
         .Concat(CatalogueFuzzySearch.ListRelatives(entry))
+        .Concat(entry.Aliases.Names.Select(ModelReferenceResolver.GetLastSegment))
         .Concat([
             ModelReferenceResolver.GetLastSegment(entry.Model), GetStart(entry.Revision),
             GetStart(entry.ModelId.ToString()), GetStart(Convert.ToHexString(entry.InfoHashV1.AsSpan())),

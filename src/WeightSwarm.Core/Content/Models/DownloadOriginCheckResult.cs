@@ -12,6 +12,12 @@ public sealed record DownloadOriginCheckResult(DownloadOriginState State, string
     /// <summary>Maximum length of the detail, in characters.</summary>
     public const int MaxDetailLength = 256;
 
+    /// <summary>The detail of a model that is still there, and has been gated since it was catalogued.</summary>
+    public const string AlwaysGated = "gated";
+
+    /// <summary>The detail of a gated model without a recorded origin URL, which was once seen to be public.</summary>
+    public const string WasPublic = "was-public";
+
     /// <summary>Untrusted detail shown to node owners. Empty unless it is a single word of safe characters.</summary>
     public string Detail { get; } = Detail.Length <= MaxDetailLength
         && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";

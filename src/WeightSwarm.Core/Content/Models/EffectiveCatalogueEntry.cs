@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Content.Models;
 
@@ -13,10 +14,11 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
     /// <summary>
     /// Selects the catalogue entry that applies to a model; null if none is active and within its author's size budget.
     /// The network founder's entry or withdrawal overrides all others. Other authors can withdraw only their own
-    /// entries.
+    /// entries. Curators' aliases are combined, each within its author's scope.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
-        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CatalogueStorageBudgetChecker curation)
+        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CatalogueStorageBudgetChecker curation,
+        Charter? charter)
     {
         var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
         if (founderEntry is { Entry.Active: false }) return null;
@@ -26,6 +28,10 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
         if (founderEntry is not null) return new EffectiveCatalogueEntry(founderEntry.Entry, founder, changed, added);
         // 0 means the policy's copy count, which no curator can lower either.
         var copies = active.Any(e => e.Entry.Copies == 0) ? 0 : active.Max(e => e.Entry.Copies);
-        return new EffectiveCatalogueEntry(active[0].Entry with { Copies = copies }, active[0].Author, changed, added);
+        var aliases = active.Where(e => e.Entry.Model == active[0].Entry.Model && e.Entry.Aliases != ModelAliases.None)
+            .Aggregate(ModelAliases.None, (all, e) => charter?.FindCurator(e.Author) is { } curator
+                ? all.Add(e.Entry.Aliases.LimitToScope(curator.Scope)) : all);
+        return new EffectiveCatalogueEntry(
+            active[0].Entry with { Copies = copies, Aliases = aliases }, active[0].Author, changed, added);
     }
 }

@@ -14,6 +14,12 @@ public sealed record Entry
     public required string Revision { get; init; }
     /// <summary>Whether the model has all the files of its commit or a selection, as stated when added.</summary>
     public CommitCoverage Extent { get; init; }
+    /// <summary>The branches, tags and former names that also refer to this entry.</summary>
+    public ModelAliases Aliases { get; init; } = ModelAliases.None;
+
+    /// <summary>Whether the commit was superseded when it was added, so no branch should have it.</summary>
+    public bool IsOldCommit { get; init; }
+
     /// <summary>The v1 info-hash, 20 bytes.</summary>
     public required ImmutableArray<byte> InfoHashV1 { get; init; }
     /// <summary>SHA-256 of the manifest as served.</summary>

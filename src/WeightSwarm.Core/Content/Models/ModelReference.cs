@@ -31,8 +31,12 @@ public sealed record ModelReference(string Name, string Revision)
         if (parts is ["api", "models", _, ..]) parts = parts[1..];
         if (parts is ["models", _, ..]) parts = parts[1..];
         if (parts.Length < 2) return SplitRevision(string.Join('/', parts));
-        var name = SplitRevision($"{parts[0]}/{StripGitSuffix(parts[1])}");
-        var rest = parts[2..];
+        // The pages of early models have no organisation.
+        var isBare = parts is [_, "tree" or "blob" or "resolve", var next, ..] && !_pages.Contains(next);
+        var name = SplitRevision(isBare ? parts[0] : $"{parts[0]}/{StripGitSuffix(parts[1])}");
+        var rest = parts[(isBare ? 1 : 2)..];
+        if (name.Revision == "refs" && rest is ["pr" or "convert" or "heads" or "tags", _, ..])
+            (name, rest) = (name with { Revision = $"refs/{Decode(rest[..2])}" }, rest[2..]);
         if (rest.Length > 1 && _pages.Contains(rest[0]))
         {
             // Pull requests and conversions are refs/pr/N and refs/convert/NAME, escaped or not.
@@ -43,6 +47,18 @@ public sealed record ModelReference(string Name, string Revision)
         else if (text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase)) name = name with { Path = Decode(rest) };
         return end >= 0 && FindFileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
     }
+
+    /// <summary>
+    /// Separates the quantisation or Ollama tag from ORG/MODEL:TAG or ORG/MODEL@REVISION:TAG. The tag is empty if there
+    /// is none.
+    /// </summary>
+    public (ModelReference Reference, string Tag) SplitTag() =>
+        Name.Split(':') is [{ Length: > 0 } name, { Length: > 0 } tag] ? (this with { Name = name }, tag)
+        : Revision.Split(':') is [var revision, { Length: > 0 } last] ? (this with { Revision = revision }, last)
+        : (this, "");
+
+    /// <summary>Returns NAME or NAME@REVISION.</summary>
+    public string Format() => Revision.Length == 0 ? Name : $"{Name}@{Revision}";
 
     private static string Decode(string[] segments) => Uri.UnescapeDataString(string.Join('/', segments));
 
@@ -86,7 +102,8 @@ public sealed record ModelReference(string Name, string Revision)
     private static ModelReference SplitRevision(string name)
     {
         var at = name.IndexOf('@', StringComparison.Ordinal);
-        return at < 0 ? new ModelReference(name, "") : new ModelReference(name[..at], name[(at + 1)..]);
+        return at < 0 ? new ModelReference(name, "")
+            : new ModelReference(name[..at], Uri.UnescapeDataString(name[(at + 1)..]));
     }
 
     private static string StripGitSuffix(string part) =>

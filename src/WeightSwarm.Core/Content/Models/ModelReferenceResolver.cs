@@ -13,17 +13,54 @@ public static class ModelReferenceResolver
 
     /// <summary>
     /// Returns the matching entries, or none. Tries in order: an exact name, name@revision or info-hash prefix; a
-    /// case-insensitive name or hub address with a revision prefix; the model name without its organisation.
+    /// case-insensitive name or hub address; a former name; the model name without its organisation. These may be
+    /// followed by a revision prefix, a recorded branch or tag, or the tag of a model adopted from Ollama.
     /// </summary>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries)
     {
         var exact = entries.Where(entry => MatchesExactly(entry, text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
         var address = ModelReference.Parse(text);
-        var named = entries.Where(entry => IsSame(entry.Model, address.Name)).ToList();
-        if (named.Count == 0 && !address.Name.Contains('/', StringComparison.Ordinal))
-            named = [.. entries.Where(entry => IsSame(GetLastSegment(entry.Model), address.Name))];
-        return FilterByRevision(named, address.Revision);
+        var found = FilterByRevision(FindByName(address.Name, entries), address.Revision);
+        if (!found.IsEmpty || address.SplitTag() is not (var untagged, { Length: > 0 } tag)) return found;
+        return FilterByRevision(FindByName(untagged.Name, entries), untagged.Revision)
+            .RemoveAll(entry => !entry.Source.EndsWith($":{tag}", StringComparison.OrdinalIgnoreCase)
+                && !(entry.Source.Length > 0 && entry.Aliases.Refs.Any(one => IsSame(one.Name, tag))));
+    }
+
+    /// <summary>
+    /// Returns all entries of the models that a name refers to, ignoring case. A former name counts only if no model
+    /// has that name now.
+    /// </summary>
+    public static List<Entry> FindByName(string name, IReadOnlyCollection<Entry> entries)
+    {
+        var named = entries.Where(entry => IsSame(entry.Model, name)).ToList();
+        if (named.Count > 0) return named;
+        var renamed = entries.Where(entry => !entry.Aliases.Names.IsEmpty && entry.Aliases.HasName(name))
+            .Select(entry => entry.Model).Distinct().ToList();
+        if (renamed.Count > 0) return [.. entries.Where(entry => renamed.Contains(entry.Model))];
+        return name.Contains('/', StringComparison.Ordinal)
+            ? [] : [.. entries.Where(entry => IsSame(GetLastSegment(entry.Model), name))];
+    }
+
+    /// <summary>
+    /// Returns the entries of the revision at which a branch or tag was last seen, given the entries of one model.
+    /// Returns none if it is not recorded.
+    /// </summary>
+    public static ImmutableArray<Entry> FindByRef(IReadOnlyCollection<Entry> entries, string name)
+    {
+        name = GitRef.Shorten(name);
+        return entries.Where(entry => entry.Aliases.FindRef(name) is not null)
+            .MaxBy(entry => (entry.Aliases.FindRef(name)!.SeenMs, entry.ModelId)) is { } latest
+            ? SelectSameRevision(entries, latest) : [];
+    }
+
+    /// <summary>Returns the given entry and the model's other selections of files from the same commit.</summary>
+    public static ImmutableArray<Entry> SelectSameRevision(IEnumerable<Entry> entries, Entry one)
+    {
+        var commit = one.Revision.Split('+')[0];
+        return [.. entries.Where(entry => entry.ModelId == one.ModelId
+            || ModelName.IsCommit(commit) && entry.Model == one.Model && entry.Revision.Split('+')[0] == commit)];
     }
 
     /// <summary>Drops entries that have only some of a commit's files if another entry has all of them.</summary>
@@ -83,10 +120,13 @@ public static class ModelReferenceResolver
 
     private static ImmutableArray<Entry> FilterByRevision(List<Entry> entries, string revision)
     {
-        // "main" is a moving branch, which no entry records.
-        if (revision.Length == 0 || revision is "main" or "HEAD" && entries.TrueForAll(e => e.Revision != revision))
-            return [.. entries];
+        if (revision.Length == 0) return [.. entries];
         var same = entries.Where(entry => IsSame(entry.Revision, revision)).ToImmutableArray();
+        if (!same.IsEmpty) return same;
+        // If the main branch is not recorded, any revision may be meant.
+        var isMain = GitRef.Shorten(revision) == GitRef.Main;
+        same = [.. entries.GroupBy(entry => entry.Model).SelectMany(model =>
+            FindByRef([.. model], revision) is { IsEmpty: false } named ? named : isMain ? [.. model] : [])];
         if (!same.IsEmpty || revision.Length < MinRevisionLength) return same;
         // Tables truncate long revisions.
         var start = revision.TrimEnd('…', '.');

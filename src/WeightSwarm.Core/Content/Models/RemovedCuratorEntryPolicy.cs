@@ -11,9 +11,11 @@ public static class RemovedCuratorEntryPolicy
     {
         if (!isWithinBudget) return null;
         if (sinceMs == 0 || entry.Dates.ChangedMs < sinceMs) return entry.Entry;
+        // The thief may have pointed a branch or another model's name at this entry.
+        var kept = entry.Entry with { Aliases = ModelAliases.None };
         // A withdrawal written by version 0.1 has no date of addition, so every late withdrawal is undone.
-        if (!entry.Entry.Active) return entry.Entry with { Active = true };
+        if (!entry.Entry.Active) return kept with { Active = true };
         // The thief may have lowered the copy count of a model added before the theft.
-        return entry.Dates.AddedMs < sinceMs ? entry.Entry with { Copies = 0 } : null;
+        return entry.Dates.AddedMs < sinceMs ? kept with { Copies = 0 } : null;
     }
 }

@@ -114,10 +114,31 @@ public abstract record CoreInput
     public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
 
     /// <summary>
-    /// A local program needs a model slice. It is fetched without telling other nodes, unless the node's owner refuses
-    /// to host the model.
+    /// A reader needs a model slice that is not stored here. It is fetched into the reader cache without telling other
+    /// nodes, unless the node's owner refuses to host the model.
     /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
+
+    /// <summary>A reader has started on some slices. They are not evicted before its <see cref="ReadEnded"/>.</summary>
+    public sealed record ReadStarted(SliceRead Read) : CoreInput;
+
+    /// <summary>A reader has finished or disconnected.</summary>
+    public sealed record ReadEnded(SliceRead Read) : CoreInput;
+
+    /// <summary>The cache marks saved by the previous run. Must precede the pins and all stored slices.</summary>
+    public sealed record CacheRestored(IReadOnlyList<CacheMarks> Saved) : CoreInput;
+
+    /// <summary>The owner has added a model, so any of its slices in the reader cache become holdings.</summary>
+    public sealed record ModelAdded(Hash256 Model) : CoreInput;
+
+    /// <summary>
+    /// A download needs <paramref name="Bytes"/> more in the donation that has the slices <paramref name="From"/>.
+    /// Starts at most one round of evictions, so the host repeats it until the download fits.
+    /// </summary>
+    public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
+
+    /// <summary>A <see cref="CoreOutput.Evict"/> has been handled, and the resulting free space reported.</summary>
+    public sealed record EvictionEnded(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>Every torrent piece of a model slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
@@ -144,7 +165,11 @@ public abstract record CoreInput
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
-    public sealed record ModelDropped(Hash256 Model) : CoreInput;
+    public sealed record ModelDropped(Hash256 Model) : CoreInput
+    {
+        /// <summary>Whether a fault is the cause. The model's cached slices are then cached when it returns.</summary>
+        public bool IsFault { get; init; }
+    }
 
     /// <summary>A fetch's progress: a percentage, and the parts of the model slice verified on disk.</summary>
     public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts) : CoreInput;

@@ -83,6 +83,15 @@ public abstract record CoreOutput
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
+    /// <summary>Replace a model's saved cache marks.</summary>
+    public sealed record SaveCache(CacheMarks Marks) : CoreOutput;
+
+    /// <summary>
+    /// Delete a cached slice that another holder has just proved. Always reported back as
+    /// <see cref="CoreInput.EvictionEnded"/>; a slice that could not be deleted is first reported as held.
+    /// </summary>
+    public sealed record Evict(Hash256 Model, int Slice) : CoreOutput;
+
     /// <summary>A request or response for content or a proof, passed on for the I/O layer to handle.</summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

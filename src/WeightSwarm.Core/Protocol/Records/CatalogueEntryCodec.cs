@@ -8,6 +8,9 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Converts catalogue entries to and from protobuf record bodies, which model proposals also use.</summary>
 internal static class CatalogueEntryCodec
 {
+    private const ulong MaxSeenMs = 1UL << 62;
+    private const int MaxBytesWithoutAliases = RecordEnvelopeCodec.MaxBytes - 2048;
+
     /// <summary>
     /// Decodes a valid catalogue entry body. Names end up in paths and commands, so an invalid model name or revision
     /// is replaced by one derived from the content. A replica that an older version stored under the invalid name can
@@ -37,12 +40,16 @@ internal static class CatalogueEntryCodec
         Licence = body.Licence,
         Source = body.Source,
         Origin = body.Origin,
+        IsOldCommit = body.OldCommit,
         // Any other length comes from a later version and is treated as absent.
         ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
         Facts = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
+        Aliases = body.Refs.Count + body.OtherNames.Count == 0 ? ModelAliases.None : ModelAliases.Create(
+            body.Refs.Select(one => new GitRef(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs))),
+            body.OtherNames),
     };
 
     public static V1.Entry Map(Entry entry)
@@ -71,12 +78,18 @@ internal static class CatalogueEntryCodec
             Licence = entry.Licence,
             Source = entry.Source,
             Origin = entry.Origin,
+            OldCommit = entry.IsOldCommit,
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
             Facts = entry.Facts is null ? null : WeightMetadataCodec.Map(entry.Facts),
         };
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
+        // Only the entry of a model of several terabytes can be too large for its aliases.
+        if (entry.Aliases == ModelAliases.None || body.CalculateSize() > MaxBytesWithoutAliases) return body;
+        body.Refs.AddRange(entry.Aliases.Refs.Select(
+            one => new V1.GitRef { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs }));
+        body.OtherNames.AddRange(entry.Aliases.Names);
         return body;
     }
 

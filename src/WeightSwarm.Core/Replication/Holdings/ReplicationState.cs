@@ -25,7 +25,6 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     private readonly OwnClaimRateLimiter _claimRate = new();
     // Models of which a planned fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
-    private CoreInput.CapacityChanged _space = new(0, 0, 0);
     private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
     // No record is due before this time. Reset by any change to the held or fetching slices.
@@ -81,8 +80,16 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>The slices that get the space which this node has just freed for them; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
 
-    /// <summary>Bytes free for another slice: the most on any one volume.</summary>
-    public long FreeBytes => Math.Max(0, _space.AvailableBytes - GetUnreservedBytes());
+    /// <summary>The slices that are stored only for readers. They are not among the <see cref="HeldSlices"/>.</summary>
+    public ReaderCache Cache { get; } = new(outbox);
+
+    /// <summary>The bytes of cached slices that can be evicted for the planner's fetches.</summary>
+    public long SpareCacheBytes { get; set; }
+
+    public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
+
+    /// <summary>Bytes free for another slice: the most on any one volume, plus <see cref="SpareCacheBytes"/>.</summary>
+    public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - GetUnreservedBytes());
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -97,22 +104,36 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>Models that are stored, in the trash, being fetched, pinned or possibly left by the last run.</summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
-        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model)).Concat(Pinned);
+        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model)).Concat(Pinned).Concat(Cache.Stored.Keys);
+
+    public bool IsFetching(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
-        HasNewCapacity |= space.DonatedBytes > _space.DonatedBytes || _space.IsPaused && !space.IsPaused;
-        _space = space;
+        HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || Space.IsPaused && !space.IsPaused;
+        Space = space;
     }
 
     public void SetPinned(ImmutableSortedSet<Hash256> models)
     {
         HasNewCapacity |= !models.IsSubsetOf(Pinned);
         Pinned = models;
+        foreach (var model in models) Promote(model);
+    }
+
+    /// <summary>Turns slices of a model (null: all) that are cached, or on their way there, into holdings.</summary>
+    public void Promote(Hash256 model, IEnumerable<int>? slices = null)
+    {
+        var stored = slices is null ? Cache.Unmark(model) : Cache.Unmark(model, slices);
+        if (!stored.IsEmpty) AddHeldSlices(model, stored, inPlace: false);
     }
 
     public void AddHeldSlices(Hash256 model, SliceSet slices, bool inPlace)
     {
+        if (inPlace) Cache.Unmark(model);
+        slices = Cache.OnStored(model, slices);
+        // Even an empty holding would tell other nodes what is being read here.
+        if (slices.IsEmpty && Cache.HasMarks(model) && !_held.ContainsKey(model)) return;
         var held = GetOrAddHeld(model);
         held.InPlace |= inPlace;
         held.IsAwaitingRecovery = false;
@@ -172,6 +193,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// </summary>
     public void SetUnavailableSlices(Hash256 model, SliceSet slices, Timings timings, Instant now)
     {
+        Cache.OnUnavailable(model, slices);
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
         var held = GetOrAddHeld(model);
         var away = SliceSet.Create(slices.Slices.Intersect(held.Slices.Slices));
@@ -184,7 +206,11 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>Starts fetching a model slice for a local program, unless this node refuses the model.</summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
-        if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
+        if (Declines.FindMatchingRule(entry) is not null) return;
+        var model = entry.ModelId;
+        if (!Pinned.Contains(model) && !IsFetching(model, slice)
+            && !HeldSlices.GetValueOrDefault(model, SliceSet.Empty).Contains(slice)) Cache.Mark(model, slice);
+        outbox.Add(new CoreOutput.StartFetch(model, slice));
     }
 
     public void OnSliceVerified(Hash256 model, int slice, Timings timings, Instant now)
@@ -196,12 +222,15 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             _advanced.Add(model);
             HasNewCapacity |= _claimRate.AllowsBatch(timings, now);
         }
+        // The next pass promotes the slice if the network needs it.
+        HasNewCapacity |= Cache.IsMarked(model, slice);
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
     }
 
     /// <summary>Immediately publishes that this node no longer has a lost model slice.</summary>
     public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
     {
+        Cache.OnUnavailable(model, SliceSet.Create([slice]));
         // Even an empty holding would reveal the id of a model that this node never offered.
         if (!_held.ContainsKey(model)) return;
         var held = GetOrAddHeld(model);
@@ -272,7 +301,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         var timings = view.Policy.Timings;
         AdvanceMeter(timings, now);
         var throughput = _claimRate.AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
-        Plan = _planner.Plan(view, GetSituation(quiet) with { Throughput = throughput }, now);
+        Plan = _planner.Plan(view, GetSituation(quiet, GetUnreservedBytes()) with { Throughput = throughput }, now);
         (_nextPassMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
         {
@@ -369,18 +398,16 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// Returns the size of the fetches for which no disk space is reserved yet. Without it, successive planner passes
     /// would allocate the same space again, and other nodes would wait for fetches that cannot complete.
     /// </summary>
-    private long GetUnreservedBytes() => _space.Reserved is not { } reserved ? 0 : _fetching
+    private long GetUnreservedBytes() => Space.Reserved is not { } reserved ? 0 : _fetching
         .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
         .Sum(f => f.Value.Step.Bytes);
 
-    private LocalPlannerInput GetSituation(bool quiet) => GetSituation(quiet, GetUnreservedBytes());
-
     private LocalPlannerInput GetSituation(bool quiet, long unreserved) => new()
     {
-        FreeBytes = Math.Max(0, _space.AvailableBytes - unreserved),
-        FreeBytesByModel = unreserved == 0 ? _space.AvailableByModel : _space.AvailableByModel
+        FreeBytes = FreeBytes,
+        FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
             .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
-        DonatedBytes = _space.DonatedBytes,
+        DonatedBytes = Space.DonatedBytes,
         Fetching = FetchingSlices,
         Held = HeldSlices,
         Health = Health,
@@ -388,7 +415,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         CircuitBreakerOpen = CircuitBreakerOpen,
         IsCloned = IsCloned,
         Draining = Draining,
-        IsPaused = _space.IsPaused,
+        IsPaused = Space.IsPaused,
         Declines = Declines,
         Pinned = Pinned,
         RoomMadeFor = RoomMadeFor,
@@ -397,7 +424,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     private void Start(ReplicationPlanStep step, Timings timings, Instant now)
     {
-        if (_fetching.ContainsKey((step.Model, step.Slice))) return;
+        var isCached = Cache.GetStored(step.Model).Contains(step.Slice);
+        Promote(step.Model, [step.Slice]);
+        if (isCached || IsFetching(step.Model, step.Slice)) return;
         var fetch = new Fetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
         _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
         outbox.Add(new CoreOutput.StartFetch(step.Model, step.Slice));

@@ -100,7 +100,7 @@ internal sealed class SliceDeletionSelector(
             .ThenByDescending(c => c.Facts is { } facts
                 ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue)
             .ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
-        var wanted = demand.Bytes;
+        var wanted = demand.Bytes - GetCachedBytes(demand, reader);
         foreach (var (key, _) in candidates)
         {
             if (wanted <= 0) return;
@@ -112,6 +112,18 @@ internal sealed class SliceDeletionSelector(
             _candidates[key] =
                 new SliceDeletionCandidate(demand.Reason, delay, demand.DeadlineUnixMs, BlockedReason: null);
         }
+    }
+
+    /// <summary>Returns the bytes of a demand that evictions from the reader cache will meet.</summary>
+    private long GetCachedBytes(FreeUpSpaceRequest demand, ReplicaDeletionInputsReader reader)
+    {
+        var (cache, bytes) = (replication.Cache, 0L);
+        foreach (var (model, slices) in demand.From)
+            if (reader.FindModel(model)?.Entry is { } entry)
+                bytes += slices.Slices.Where(slice => slice < entry.Slices
+                        && (cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice))))
+                    .Sum(entry.GetSliceBytes);
+        return bytes;
     }
 
     private void ChooseTrims(

@@ -1,8 +1,10 @@
 using Grpc.Core;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
@@ -11,22 +13,32 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
 internal sealed class AdoptModelsHandler(
     LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy,
-    SwarmCoreWorkQueue inbox, DownloadJobManager jobs, Clock clock)
+    SwarmCoreWorkQueue inbox, DownloadJobManager jobs, StateFolder state, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
-        _ = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
+        var catalogue = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
         var models = request.Models.Select(ToFoundModel).ToList();
         var statuses = await survey.RunAsync(models, cancellation);
-        var reasons = await privacy.ExplainAsync(
-            [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], request.Endpoint,
-            request.Token, cancellation);
+        // The command does not adopt these again, and they may have been adopted without their setup.
+        foreach (var (model, status) in request.Models.Zip(statuses))
+            if (model.OllamaSetup is { } setup && status.Sharing is SharingStatus.Shared or SharingStatus.Proposed)
+                OllamaSetupStore.Save(state, setup);
+        var access = await privacy.CheckAsync(
+            [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], NeedsLicence,
+            request, cancellation);
         var sandbox = ServiceSandbox.Detect();
         var reply = new SurveyReply { PrivateNetwork = await inbox.IsPrivateAsync(cancellation) };
         reply.Models.AddRange(
             statuses.Select(
-                (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), reasons[i])));
+                (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), access[i])));
         return reply;
+
+        // Files that differ from their catalogued commit may be damaged, and a licence would make them a new revision.
+        bool NeedsLicence(DiscoveredModel model) => request.WantsLicences && model.Licence.Length == 0
+            && !catalogue.Any(listed => listed.Entry.Model == model.Name
+                && GitCommitProofVerifier.GetCommitId(listed.Entry.Revision)
+                    == GitCommitProofVerifier.GetCommitId(model.Revision));
     }
 
     public async Task AdoptAsync(
@@ -38,7 +50,12 @@ internal sealed class AdoptModelsHandler(
             throw ControlException.NotReadable(reason);
         await AddModelProgressStream.RunAsync(
             responseStream, inbox, jobs, clock,
-            (progress, phase) => adopter.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation),
+            async (progress, phase) =>
+            {
+                var result = await adopter.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation);
+                if (request.Model.OllamaSetup is { } setup) OllamaSetupStore.Save(state, setup);
+                return result;
+            },
             cancellation);
     }
 
@@ -47,8 +64,9 @@ internal sealed class AdoptModelsHandler(
     /// because later models will be stored there too.
     /// </summary>
     private static string? ExplainUnreadable(ServiceSandbox sandbox, FoundModelInfo model) =>
-        sandbox.ExplainNotReadable(model.Files.FirstOrDefault()?.Place ?? model.Path) is null
-            ? null : sandbox.ExplainNotReadable(model.Store);
+        model.Files.Select(file => file.Place).DefaultIfEmpty(model.Path).Select(sandbox.ExplainNotReadable)
+            .FirstOrDefault(reason => reason is not null) is { } first
+            ? sandbox.ExplainNotReadable(model.Store) ?? first : null;
 
     private static DiscoveredModel ToFoundModel(FoundModelInfo model)
     {
@@ -66,6 +84,7 @@ internal sealed class AdoptModelsHandler(
             Licence = model.Licence,
             Source = model.Source,
             Path = model.Path,
+            Tags = [.. model.Tags],
             IsPlain = model.Plain,
             IsCompleteCommit = model.WholeCommit,
             Files =
@@ -76,10 +95,11 @@ internal sealed class AdoptModelsHandler(
         };
     }
 
-    private static StandingInfo MapStatus(DiscoveredModelStatus status, string? unreadable, string privateReason) =>
+    private static StandingInfo MapStatus(DiscoveredModelStatus status, string? unreadable, ModelAccess access) =>
         new()
         {
-            PrivateReason = privateReason,
+            PrivateReason = access.PrivateReason,
+            Licence = access.Licence,
             Standing = status.Sharing.ToString().ToLowerInvariant(),
             Copies = (uint)status.Copies,
             TargetCopies = (uint)status.Target,

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -7,14 +8,23 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class DonatedFolderReplyMapper
 {
-    public static DonationInfo Map(DonatedFolderStatus status, ReplicaTable replica)
+    public static DonationInfo Map(DonatedFolderStatus status, ReplicaTable replica, IEnumerable<CacheMarks> cache)
     {
         var info = Map(status);
         var (held, heldBytes, trash, trashBytes) = replica.CountSlices(status.Donation.Id);
-        (info.SlicesHeld, info.BytesHeld) = ((uint)held, (ulong)heldBytes);
+        var cached = cache.SelectMany(marks => ListCachedSizes(marks, status.Donation.Id, replica)).ToList();
+        (info.SlicesCached, info.CachedBytes) = ((uint)cached.Count, (ulong)cached.Sum());
+        // A slice may have arrived between the two counts.
+        info.SlicesHeld = (uint)Math.Max(0, held - cached.Count);
+        info.BytesHeld = (ulong)Math.Max(0, heldBytes - cached.Sum());
         (info.SlicesTrash, info.TrashBytes) = ((uint)trash, (ulong)trashBytes);
         return info;
     }
+
+    private static IEnumerable<long> ListCachedSizes(CacheMarks marks, Guid donation, ReplicaTable table) =>
+        table.Models.GetValueOrDefault(marks.Model) is not { } replica ? [] : replica.Held.Slices
+            .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
+            .Select(replica.Entry.GetSliceBytes);
 
     private static DonationInfo Map(DonatedFolderStatus status) => new()
     {

@@ -78,7 +78,7 @@ internal sealed class DonatedSpaceHandler(
     public IEnumerable<DonationInfo> ListDonations() => ledger.GetStatus().Select(status =>
     {
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
-        return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table);
+        return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table, store.Cache.List());
     });
 
     /// <summary>
@@ -136,8 +136,8 @@ internal sealed class DonatedSpaceHandler(
             Draining = drain is not null,
             SinceMs = (ulong)(drain?.SinceMs ?? 0),
             DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(drain?.DeadlineMs) ?? 0),
-            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld),
-            BytesLeft = (ulong)donations.Donations.Sum(d => (long)d.BytesHeld),
+            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld + d.SlicesCached),
+            BytesLeft = (ulong)donations.Donations.Sum(d => (long)(d.BytesHeld + d.CachedBytes)),
             SlicesInPlace = (uint)table.CountInPlace(),
         };
         reply.Donations.AddRange(donations.Donations);

@@ -18,6 +18,7 @@ internal static class DownloadJobMapper
             StartedMs = (ulong)stored.StartedMs,
             EndedMs = (ulong)stored.EndedMs,
             Code = stored.Code,
+            Preview = job.IsPreview,
             State = stored.Exit != 0 ? "failed" : job.IsFinished ? "done" : progress.WaitReason.Length > 0
                 ? "waiting" : "running",
             Reason = job.IsFinished ? stored.Problem : progress.WaitReason,

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -11,14 +11,12 @@ internal static class DownloadOriginMapper
     public static V1.OriginInfo? Map(ModelReplicationSnapshot model, Policy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;
-        var host = DownloadOriginLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
-        var (state, text) = Describe(verdict, host);
         return new V1.OriginInfo
         {
-            State = state,
-            Host = host,
+            State = FormatState(verdict.State),
+            Host = OriginChangeText.GetHost(model, policy),
             Detail = verdict.Detail,
-            Words = text,
+            Words = OriginChangeText.Format(model, policy),
             SinceMs = (ulong)verdict.SinceMs,
             LookedMs = (ulong)verdict.CheckedMs,
             SeenBy = (uint)model.Origin.Watchers.Count(watcher => watcher.Finding.State == verdict.State),
@@ -26,19 +24,15 @@ internal static class DownloadOriginMapper
         };
     }
 
-    private static (string State, string Words) Describe(DownloadOriginCheckResult finding, string host)
+    private static string FormatState(DownloadOriginState state) => state switch
     {
-        var detail = finding.Detail.Length > 0 ? $" ({finding.Detail})" : "";
-        return finding.State switch
-        {
-            DownloadOriginState.There => ("there", $"is still on {host}"),
-            DownloadOriginState.Unreachable => ("unreachable", $"cannot be reached on {host}"),
-            DownloadOriginState.Moved => ("moved", $"has been renamed on {host}{detail}"),
-            DownloadOriginState.LicenceChanged => ("licence-changed", $"now has a different licence on {host}{detail}"),
-            DownloadOriginState.Replaced => ("replaced", $"was replaced by other files on {host}{detail}"),
-            DownloadOriginState.Gated => ("gated", $"is gated on {host}"),
-            DownloadOriginState.Disabled => ("disabled", $"was disabled by {host}"),
-            _ => ("gone", $"is gone from {host}"),
-        };
-    }
+        DownloadOriginState.There => "there",
+        DownloadOriginState.Unreachable => "unreachable",
+        DownloadOriginState.Moved => "moved",
+        DownloadOriginState.LicenceChanged => "licence-changed",
+        DownloadOriginState.Replaced => "replaced",
+        DownloadOriginState.Gated => "gated",
+        DownloadOriginState.Disabled => "disabled",
+        _ => "gone",
+    };
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -14,11 +15,14 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
     SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library,
-    IStoredModelSource held)
+    IStoredModelSource held, ModelMetadataProvider contents, StateFolder state)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
-        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model);
+        // An empty or overlong pattern cannot match any file, which the command reports.
+        var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
+        var (entry, globs) =
+            await new ModelSelectionLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
         var reply = new LocateReply
         {
             Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, replica), cancellation),
@@ -26,6 +30,8 @@ internal sealed class LocateModelFilesHandler(
         var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
         reply.Commit = CataloguedRevision.GetCommit(entry);
         reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
+        reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
+            .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",
@@ -35,7 +41,11 @@ internal sealed class LocateModelFilesHandler(
             core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
         var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
-        reply.Files.AddRange((await library.GetFilesAsync(content, holders, cancellation)).Select(file =>
+        var files = await library.GetFilesAsync(content, holders, cancellation);
+        // The command applies its own patterns, and needs the other files to complete what they select.
+        if (request.Files.Count == 0 && !globs.IsEmpty)
+            files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));
+        reply.Files.AddRange(files.Select(file =>
             new LocatedFileInfo
             {
                 Path = file.File.Path,
@@ -45,6 +55,9 @@ internal sealed class LocateModelFilesHandler(
                 Blob = file.Tag,
                 Donated = isDonated,
             }));
+        reply.OllamaSetups.AddRange(content.Manifest.Files
+            .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
+            .Select(file => OllamaSetupStore.FindForOwner(state, entry.Model, file.Sha256)).OfType<OllamaSetupInfo>());
         return reply;
     }
 

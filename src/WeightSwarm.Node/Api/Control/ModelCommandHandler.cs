@@ -69,7 +69,8 @@ internal sealed class ModelCommandHandler(
 
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
-        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model);
+        var (entry, _) = await new ModelSelectionLookup(inbox, store, contents)
+            .FindAsync(request.Model, [], cancellation);
         var (model, holders, report) = await inbox.QueryAsync(
             core => (
                 ModelReplyMapper.Describe(core, entry, table), ModelSourcePeerFinder.GetHolders(core, entry.ModelId),

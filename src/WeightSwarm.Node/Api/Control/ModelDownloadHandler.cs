@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
-    DownloadJobManager jobs, GitCommitCatalogueMatcher entries, GitCommitProofBackfiller proofs, LocalHttpPort web,
+    DownloadJobManager jobs, GitCommitCatalogueMatcher entries, GitCommitProofBackfiller proofs,
     SwarmCoreWorkQueue inbox, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
@@ -30,8 +31,7 @@ internal sealed class ModelDownloadHandler(
 
     private async Task<PreviewInfo> PreviewAsync(HuggingFaceAddRequest hubRequest, CancellationToken cancellation)
     {
-        var plan = await jobs.PlanAsync(hubRequest, web.Number, cancellation);
-        var related = await jobs.GetRelatedAsync(plan, hubRequest.Token, cancellation);
+        var (plan, related) = await jobs.Lookups.PreviewAsync(hubRequest, cancellation);
         var info = AddModelPreviewMapper.Map(plan);
         info.Needed.AddRange(await inbox.QueryNetworkAsync(
             core => new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related).ToList(),
@@ -58,24 +58,32 @@ internal sealed class ModelDownloadHandler(
                 await jobs.StartAsync(found, torrent, cancellation), request, [], responseStream, cancellation);
             return;
         }
-        var hubRequest = ToHubRequest(request);
-        var plan = await entries.RecordAsync(await jobs.PlanAsync(hubRequest, web.Number, cancellation), cancellation);
-        if (plan is { IsPreserved: true, Known: { } known })
+        await AddFromHubAsync(request, responseStream, cancellation);
+    }
+
+    private async Task AddFromHubAsync(
+        AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
+    {
+        var found = await jobs.Lookups.AddAsync(
+            ToHubRequest(request), lookup => WatchAsync(lookup, responseStream, cancellation), cancellation);
+        var plan = found.Plan;
+        if (found.Download is not { } job)
         {
-            var proof = await proofs.AddAsync(plan, plan.Choice.FilterToken(hubRequest.Token), cancellation);
+            var proof = await proofs.AddAsync(plan, found.Access, cancellation);
             IEnumerable<string> notes = proof.Length > 0 ? [.. plan.Notes, proof] : plan.Notes;
             var result = await inbox.QueryNetworkAsync(
-                core => BuildPreservedResult(core, request, known, notes), cancellation);
+                core => BuildPreservedResult(core, request, plan.Known!, notes), cancellation);
             await responseStream.WriteAsync(new AddEvent { Result = result }, cancellation);
             return;
         }
-        await FollowAsync(
-            await jobs.StartAsync(plan, hubRequest, cancellation), request, plan.Notes, responseStream, cancellation);
+        await FollowAsync(job, request, plan.Notes, responseStream, cancellation);
+        // The job may have been started by another command, under another branch or tag.
+        await entries.RecordAliasesAsync(plan, cancellation, job.Added?.Entry);
     }
 
-    private async Task FollowAsync(
-        DownloadJob job, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
-        CancellationToken cancellation)
+    /// <summary>Sends a job's progress until it ends.</summary>
+    private async Task WatchAsync(
+        DownloadJob job, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {
         await responseStream.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
         while (!job.Done.IsCompleted)
@@ -84,9 +92,18 @@ internal sealed class ModelDownloadHandler(
             cancellation.ThrowIfCancellationRequested();
             await responseStream.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
         }
-        var outcome = await job.Done;
+    }
+
+    private async Task FollowAsync(
+        DownloadJob job, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        await WatchAsync(job, responseStream, cancellation);
+        await job.Done;
+        var outcome = job.Added!;
         var added = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
-        added.Notes.AddRange(notes);
+        added.Notes.AddRange(
+            job.IsTokenRejected ? notes.Union([HuggingFaceErrors.FormatRejectedTokenNote(job.Stored.Hub)]) : notes);
         // An earlier command may have started the job with a different number of copies.
         if (job.Stored.Copies != request.Copies)
             added.Notes.AddRange(
@@ -135,8 +152,13 @@ internal sealed class ModelDownloadHandler(
     private static HuggingFaceAddRequest ToHubRequest(AddRequest request)
     {
         var source = request.FromHub;
+        // A clone URL may contain a token. It is never used, and must not reach a stored job.
         return new HuggingFaceAddRequest(
-            source.Model, request.Revision, source.Hub, source.Endpoint, source.Files, request.Licence,
-            (int)request.Copies, request.Force, source.Token);
+            UrlPasswords.Mask(source.Model), request.Revision, source.Hub, source.Endpoint, source.Files,
+            request.Licence, (int)request.Copies, request.Force, source.Token)
+        {
+            Proxy = source.Proxy is { } proxy
+                ? new ProxyVariables(proxy.Https, proxy.Http, proxy.NoProxy) : ProxyVariables.None,
+        };
     }
 }

@@ -30,15 +30,22 @@ internal static class ModelLookup
     /// </summary>
     public static Entry FindEntry(SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        List<Entry> entries = [.. (swarm?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(swarm, store)];
-        var found = ModelReferenceResolver.Find(name, entries);
+        var found = FindAll(swarm, store, name, prefersCatalogue);
+        if (found is [var only]) return only;
+        var entries = ListAll(swarm, store);
         // A missing network or charter explains more than "no such model".
         if (found.IsEmpty && (swarm is not null || entries.Count == 0)) _ = RequireModels(swarm);
+        return GetSingle(name, found, entries);
+    }
+
+    /// <summary>Like <see cref="FindEntry"/>, but returns any number of matches.</summary>
+    public static ImmutableArray<Entry> FindAll(
+        SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
+    {
+        var found = ModelReferenceResolver.Find(name, ListAll(swarm, store));
         var catalogued = found.RemoveAll(entry => swarm?.View?.Find(entry.ModelId) is null);
-        return GetSingle(
-            name, prefersCatalogue && !catalogued.IsEmpty ? ModelReferenceResolver.PreferCompleteCommits(catalogued)
-                : found,
-            entries);
+        return prefersCatalogue && !catalogued.IsEmpty
+            ? ModelReferenceResolver.PreferCompleteCommits(catalogued) : found;
     }
 
     /// <summary>
@@ -61,7 +68,16 @@ internal static class ModelLookup
         store.Entries.Snapshot.Values.Where(entry => swarm?.View?.Find(entry.ModelId) is null)
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
 
-    private static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
+    // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
+    private static List<Entry> ListAll(SwarmSnapshot? swarm, NodeStore store) =>
+    [
+        .. (swarm?.View?.Models ?? []).Select(m => m.Entry),
+        .. ListUnlisted(swarm, store)
+            .Select(entry => swarm is null ? entry : entry with { Aliases = ModelAliases.None }),
+    ];
+
+    /// <summary>Returns the only match, or throws with the matches or with similar names among the entries.</summary>
+    public static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
     {
         if (found.Length == 1) return found[0];
         if (found.IsEmpty)
@@ -71,8 +87,14 @@ internal static class ModelLookup
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
                 $"lists the " +
                 "models");
+        throw CreateAmbiguousError(name, found);
+    }
+
+    /// <summary>Creates the error for a name that matches several entries.</summary>
+    public static ControlException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
+    {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
-        throw new ControlException(
+        return new ControlException(
             ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 

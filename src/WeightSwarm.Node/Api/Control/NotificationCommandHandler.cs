@@ -21,8 +21,8 @@ internal sealed class NotificationCommandHandler(
     {
         var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
             "bad-receiver",
-            $"cannot send notifications to '{request.Address}': give a mail address, a webhook that starts with " +
-            "https://, or the absolute path of a program");
+            $"cannot send notifications to '{UrlPasswords.Mask(request.Address)}': give a mail address, a " +
+            "webhook that starts with https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
             throw ControlException.Usage(
                 "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
@@ -31,11 +31,14 @@ internal sealed class NotificationCommandHandler(
                 ControlExit.Refused, "not-permitted",
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
         if (messenger.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
-        if (store.Notices.ListReceivers().Count(r => r.Address != receiver.Address) >= MaxReceivers)
+        var existing = store.Notices.ListReceivers().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
+        if (existing[false].Count() >= MaxReceivers)
             throw new ControlException(
                 ControlExit.Refused, "too-many-receivers",
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notices.Add(receiver);
+        // A new password replaces the old one, since the two would be listed alike.
+        foreach (var old in existing[true].Where(r => r.Address != receiver.Address)) Remove(old);
         return Show();
     }
 
@@ -45,10 +48,9 @@ internal sealed class NotificationCommandHandler(
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
             throw new ControlException(
                 ControlExit.Refused, "is-configured",
-                $"{receiver.Address} comes from the configuration: remove it there; `weightswarm config` shows where " +
-                "it is defined");
-        store.Notices.Remove(receiver.Address);
-        deliveries.Forget(receiver.Address);
+                $"{receiver.MaskedAddress} comes from the configuration: remove it there; `weightswarm config` " +
+                "shows where it is defined");
+        Remove(receiver);
         return Show();
     }
 
@@ -70,21 +72,28 @@ internal sealed class NotificationCommandHandler(
         })));
     }
 
+    private void Remove(NotificationRecipient receiver)
+    {
+        store.Notices.Remove(receiver.Address);
+        deliveries.Forget(receiver.Address);
+    }
+
     private NotificationRecipient Find(string text)
     {
         var all = receivers.GetAll();
         var found = all.Where(receiver => receiver.Address == text).ToList();
+        if (found.Count == 0) found = [.. all.Where(receiver => receiver.MaskedAddress == text).Take(1)];
         if (found.Count == 0)
-            found = [.. all.Where(r => r.Address.Contains(text, StringComparison.OrdinalIgnoreCase))];
+            found = [.. all.Where(r => r.MaskedAddress.Contains(text, StringComparison.OrdinalIgnoreCase))];
         return found.Count == 1 ? found[0] : throw new ControlException(
             ControlExit.NotFound, "no-such-receiver",
-            $"{(found.Count == 0 ? "no" : "more than one")} recipient matches '{text}': `weightswarm notify` lists " +
-            "the addresses");
+            $"{(found.Count == 0 ? "no" : "more than one")} recipient matches " +
+            $"'{UrlPasswords.Mask(text)}': `weightswarm notify` lists the addresses");
     }
 
     private ReceiverInfo MapReceiver(NotificationRecipient receiver) => new()
     {
-        Address = receiver.Address,
+        Address = receiver.MaskedAddress,
         Kind = receiver.Kind switch
         {
             NotificationChannel.Command => "command",

@@ -81,6 +81,7 @@ internal sealed class PinHandler(
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
             throw Refuse("in-place", entry, "it is served from your own folder, which is never written to and lacks " +
                 $"some parts. `weightswarm restore {ShellQuoting.Quote(name)} DIR` gets a whole copy to add instead");
+        freeBytes += core.GetCacheRoom(new SliceRead(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core)
             .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
@@ -96,6 +97,7 @@ internal sealed class PinHandler(
     // A running fetch has its space reserved already.
     private static long GetMissingBytes(SwarmCore core, Entry entry) => Enumerable.Range(0, entry.Slices)
         .Except(core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
+        .Except(core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
         .Except(core.Fetching.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices).Sum(entry.GetSliceBytes);
 
     private string FormatDonateCommand(long moreBytes)

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
     SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
-    ReplicaTable table, MonthlyTrafficCounter traffic)
+    ReplicaTable table, MonthlyTrafficCounter traffic, ModelMetadataProvider contents)
 {
     private const int MaxGlobs = 1024;
 
@@ -29,10 +30,10 @@ internal sealed class RestoreHandler(
                 cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
-        var entry = await FindEntryAsync(request, cancellation);
+        var (entry, globs) = await FindAsync(request, cancellation);
         var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
-            : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry), Report, cancellation)
-            : await RestoreAsync(ToRestoreJob(request, entry), Report, cancellation);
+            : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry, globs), Report, cancellation)
+            : await RestoreAsync(ToRestoreJob(request, entry, globs), Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, table), cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
@@ -63,16 +64,18 @@ internal sealed class RestoreHandler(
             throw ControlException.NotReadable(notReadable);
     }
 
-    private async Task<Entry> FindEntryAsync(RestoreRequest request, CancellationToken cancellation)
+    private async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+        RestoreRequest request, CancellationToken cancellation)
     {
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        return request.Drill && request.Model.Length == 0
-            ? drill.PickRandom([.. ModelLookup.RequireModels(swarm).Select(m => m.Entry)], request.Folder)
-            : ModelLookup.FindEntry(swarm, store, request.Model);
+        if (!request.Drill || request.Model.Length > 0)
+            return await new ModelSelectionLookup(inbox, store, contents)
+                .FindAsync(request.Model, request.Files, cancellation);
+        var models = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
+        return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);
     }
 
-    private static RestoreJob ToRestoreJob(RestoreRequest request, Entry entry) => new(
-        entry, Path.GetFullPath(request.Folder), [.. request.Files.Select(g => new FileGlob(g))]);
+    private static RestoreJob ToRestoreJob(RestoreRequest request, Entry entry, ImmutableArray<FileGlob> globs) =>
+        new(entry, Path.GetFullPath(request.Folder), globs);
 
     private async Task<RestoreResult> RestoreAsync(
         RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)

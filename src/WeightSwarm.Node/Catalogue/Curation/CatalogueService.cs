@@ -35,6 +35,22 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
         CatalogueSigningKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
+    /// <summary>
+    /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued.
+    /// <paramref name="change"/> must not block.
+    /// </summary>
+    public async Task<Entry?> UpdateAsync(
+        CatalogueSigningKey key, Hash256 model, Func<Entry, Entry> change, CancellationToken cancellation)
+    {
+        Entry? updated = null;
+        await WriteAsync(
+            key, model,
+            core => GetDatesToKeep(core, key.Author.Id, model) is { } dates
+                ? RecordBodyCodec.MapEntry(updated = change(core.View!.Find(model)!.Entry), dates) : null,
+            cancellation);
+        return updated;
+    }
+
     /// <summary>Changes, signs and publishes the network rules. <paramref name="change"/> must not block.</summary>
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
@@ -70,7 +86,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
         },
         cancellation);
 
-    // The revision with the latest date is `main`, so a wrong clock must not date a new one before the others.
+    // Without a recorded `main`, the latest revision answers, so a wrong clock must not date a new one earlier.
     private static long GetEarliestDateMs(IMessage body, SwarmView? view) => body is V1.Entry { Dates: null } added
         ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
         : 0;

@@ -82,6 +82,8 @@ internal sealed class CuratorService(
                 dropped++;
                 continue;
             }
+            // The founder's signature would validate names outside the curator's scope.
+            kept = kept with { Aliases = kept.Aliases.LimitToScope(curator.Scope) };
             await catalogue.WriteAsync(
                 founder, kept.ModelId, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }),
                 cancellation);

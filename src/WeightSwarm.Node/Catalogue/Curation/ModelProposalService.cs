@@ -45,6 +45,9 @@ internal sealed class ModelProposalService(
         var proposals = await FindAsync(model, cancellation);
         var entry = proposals[0].Entry;
         if (copies > 0) entry = entry with { Copies = copies };
+        // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
+        var refs = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs)).Refs;
+        entry = entry with { Aliases = ModelAliases.Create(refs, []) };
         using var key = await keys.FindForModelAsync(entry.Model, cancellation)
             ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
         await catalogue.CheckBudgetAsync(key, entry, cancellation);

@@ -6,11 +6,14 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>A git server from which a commit can be fetched.</summary>
 /// <param name="Repository">An http or https URL without user information or a query.</param>
 /// <param name="Token">A bearer token for the server, or empty.</param>
-/// <param name="Addresses">The resolved addresses of the host. Git connects only to these.</param>
+/// <param name="Addresses">The resolved addresses of the host, or of its proxy. Git connects only to these.</param>
 internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses)
 {
     /// <summary>Opens git's connections if the daemon is bound to an interface; null lets git connect.</summary>
     public BoundConnector? Connector { get; init; }
+
+    /// <summary>The proxy that leads to the server; null for none. Requires <see cref="Connector"/>.</summary>
+    public ProxyServer? Proxy { get; init; }
 }
 
 /// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
@@ -35,7 +38,8 @@ internal sealed class GitCommitFetcher(Clock clock)
         CancellationToken cancellation)
     {
         using var repository = new ScratchGitRepository(folder, clock.Time);
-        await using var proxy = remote.Connector is { } connector ? new GitSocksProxy(remote, connector) : null;
+        await using var proxy = remote.Connector is { } connector
+            ? new GitConnectionForwarder(remote, connector) : null;
         await repository.RunAsync(
             [
                 "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",
@@ -77,7 +81,12 @@ internal sealed class GitCommitFetcher(Clock clock)
         yield return ("http.followRedirects", "false");
         yield return ("http.lowSpeedLimit", "1");
         yield return ("http.lowSpeedTime", FormattableString.Invariant($"{Math.Ceiling(stallTimeout.TotalSeconds):0}"));
-        if (Uri.CheckHostName(url.IdnHost) == UriHostNameType.Dns)
+        // Git runs without the daemon's environment, but must trust the same certificates.
+        if (Environment.GetEnvironmentVariable("SSL_CERT_FILE") is { Length: > 0 } file && File.Exists(file))
+            yield return ("http.sslCAInfo", Path.GetFullPath(file));
+        if (Environment.GetEnvironmentVariable("SSL_CERT_DIR") is { Length: > 0 } folder && Directory.Exists(folder))
+            yield return ("http.sslCAPath", Path.GetFullPath(folder));
+        if (remote.Proxy is null && Uri.CheckHostName(url.IdnHost) == UriHostNameType.Dns)
             yield return (
                 "http.curloptResolve",
                 FormattableString.Invariant($"{url.IdnHost}:{url.Port}:{string.Join(',', remote.Addresses)}"));

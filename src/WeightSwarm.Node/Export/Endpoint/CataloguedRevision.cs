@@ -16,37 +16,52 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     /// <summary>The branch name under which an older revision is listed.</summary>
     public string Branch => $"ws/{Commit[..BranchLength]}";
 
+    /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
+    public ImmutableArray<GitRef> Refs { get; init; } = [];
+
     /// <summary>
-    /// Returns all revisions of the named model, newest first; empty if the name is unknown or ambiguous. The name may
-    /// differ in case, or omit the organisation.
+    /// Returns all revisions of the named model: the recorded main branch, and then the others, newest first. Empty if
+    /// the name is unknown or ambiguous. It may differ in case, be a former name, or omit the organisation.
     /// </summary>
     public static IReadOnlyList<CataloguedRevision> FindAll(
         string name, ImmutableArray<ModelReplicationSnapshot> catalogue)
     {
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
-        if (named.Count == 0) named = [.. catalogue.Where(model => EqualsIgnoreCase(model.Entry.Model, name))];
-        if (named.Count == 0 && !name.Contains('/', StringComparison.Ordinal))
-            named = [.. catalogue.Where(model => EqualsIgnoreCase(model.Entry.Model.Split('/')[^1], name))];
-        if (named.Select(model => model.Entry.Model).Distinct().Count() != 1) return [];
+        if (named.Count == 0)
+        {
+            var names = ModelReferenceResolver.FindByName(name, [.. catalogue.Select(model => model.Entry)])
+                .Select(entry => entry.Model).Distinct().ToList();
+            if (names is not [var only]) return [];
+            named = [.. catalogue.Where(model => model.Entry.Model == only)];
+        }
+
+        var refs = named.SelectMany(model => model.Entry.Aliases.Refs.Select(one => (Ref: one, model.Entry)))
+            .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
+            .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
         return
         [
-            .. named.GroupBy(model => GetCommit(model.Entry)).Select(same => new CataloguedRevision(
+            .. named.GroupBy(model => GetCommit(model.Entry))
+                .Select(same => new CataloguedRevision(
                     same.First().Entry.Model, same.Key, same.Max(model => model.AddedMs),
-                    [.. same.Select(model => model.Entry)]))
-                .OrderByDescending(revision => revision.AddedMs)
+                    [.. same.Select(model => model.Entry)])
+                { Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)] })
+                .OrderByDescending(revision => refs[revision.Commit].Any(one => one.Name == GitRef.Main))
+                .ThenByDescending(revision => revision.AddedMs)
                 .ThenBy(revision => revision.Commit, StringComparer.Ordinal),
         ];
     }
 
     /// <summary>
-    /// Finds a revision by commit, commit prefix, branch or catalogue revision name; null if none matches. The
-    /// revisions must be ordered newest first, and <c>main</c> is the newest.
+    /// Finds a revision by commit, catalogue revision name, branch, tag or commit prefix; null if none matches. The
+    /// revisions must be ordered as by <see cref="FindAll"/>, so that <c>main</c> is the first.
     /// </summary>
     public static CataloguedRevision? Find(IReadOnlyList<CataloguedRevision> revisions, string name)
     {
-        if (name is "main" or "HEAD" or "refs/heads/main") return revisions.Count > 0 ? revisions[0] : null;
-        var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == name
-            || revision.Entries.Any(entry => entry.Revision == name));
+        var shortName = GitRef.Shorten(name);
+        if (shortName == GitRef.Main) return revisions.Count > 0 ? revisions[0] : null;
+        var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == shortName
+                || revision.Entries.Any(entry => entry.Revision == name))
+            ?? revisions.FirstOrDefault(revision => revision.Refs.Any(one => one.Name == shortName));
         if (exact is not null || name.Length < MinPrefix) return exact;
         var prefixMatches = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase))
             .ToList();
@@ -59,7 +74,4 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     /// </summary>
     public static string GetCommit(Entry entry) =>
         GitCommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
-
-    private static bool EqualsIgnoreCase(string left, string right) =>
-        left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

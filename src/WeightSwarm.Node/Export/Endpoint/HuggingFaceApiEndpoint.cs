@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
@@ -8,7 +7,9 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// A read-only, Hugging Face-compatible endpoint, so that tools need only this node's address in <c>HF_ENDPOINT</c>.
 /// Thread-safe.
 /// </summary>
-internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFileRequestHandler files)
+internal sealed class HuggingFaceApiEndpoint(
+    ServedModelLibrary library, ModelFileRequestHandler files, ModelTaskReader tasks, OllamaRegistryHandler ollama,
+    HubFallback fallback)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     internal const int ReadAheadBytes = 4 << 20;
@@ -46,45 +47,125 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
                 StatusCodes.Status403Forbidden, "",
                 "web pages on other sites may not use this node; type the address yourself, or use a download tool");
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        var rawTarget = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var target = HuggingFaceRequestPath.Parse(rawTarget);
-        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
-        if (!isRead && !(target?.Operation == "paths-info" && HttpMethods.IsPost(request.Method)))
-            throw new ModelEndpointException(
-                StatusCodes.Status405MethodNotAllowed, "", "this is a WeightSwarm node: models are read-only");
-        if (target is null) await HandleOtherAsync(context, HuggingFaceRequestPath.GetSegments(rawTarget));
-        else if (target.IsApi) await HandleApiAsync(context, target);
-        else
+        var parts = HuggingFaceRequestPath.GetSegments(request);
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
+            || HttpMethods.IsPost(request.Method) && HubFallbackRoute.IsPathsInfo(parts);
+        if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
+        await fallback.PrepareAsync(context);
+        try
         {
-            var revision = await library.OpenAsync(target.Model, target.Revision, context.RequestAborted);
-            await files.HandleAsync(context, revision, target);
+            if (OllamaRegistryHandler.IsRoute(parts)) await ollama.HandleAsync(context, parts);
+            else if (HuggingFaceRequestPath.Parse(parts) is { } target) await HandleModelAsync(context, target);
+            else await HandleOtherAsync(context, parts);
+        }
+        catch (ModelEndpointException error) when (error.IsUncatalogued)
+        {
+            if (!fallback.IsEnabled && HubFallbackRoute.IsForwardable(parts))
+                throw error.WithRemedy(HubFallback.Remedy);
+            if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
     }
 
-    private async Task HandleApiAsync(HttpContext context, HuggingFaceRequestPath target)
+    private async Task HandleModelAsync(HttpContext context, HuggingFaceRequestPath target)
     {
         var cancellation = context.RequestAborted;
-        if (target.Operation == "refs")
+        if (target.Operation is "refs" or "auth-check")
         {
             var revisions = await library.GetRevisionsAsync(target.Model, cancellation);
-            await HuggingFaceResponseWriter.WriteJsonAsync(
-                context, json => HuggingFaceApiJsonWriter.WriteRefs(json, revisions));
+            if (target.Path.Length > 0) throw CreateReadOnlyError(StatusCodes.Status403Forbidden);
+            await (target.Operation == "refs"
+                ? HuggingFaceResponseWriter.WriteJsonAsync(
+                    context, json => HuggingFaceApiJsonWriter.WriteRefs(json, revisions))
+                : HuggingFaceResponseWriter.WriteBytesAsync(context, "text/plain", "OK"u8.ToArray()));
             return;
         }
-        var revision = await library.OpenAsync(
+        var named = await library.FindAsync(
             target.Model, target.Revision.Length > 0 ? target.Revision : "main", cancellation);
-        var (withBlobs, expand) = (IsSet(context, "blobs"), IsSet(context, "expand"));
+        try
+        {
+            var revision = await library.OpenAsync(named, cancellation);
+            var isForwarded = revision.MayLackQuantisations
+                ? await TryForwardQuantisationAsync(context, revision, target)
+                : await NeedsHubAsync(context, revision, target) && await TryForwardAsync(context, named, target);
+            if (isForwarded) return;
+            if (target.IsApi) await HandleApiAsync(context, revision, target);
+            else await files.HandleAsync(context, revision, target);
+        }
+        catch (ModelEndpointException error) when (error.IsUnavailable && !context.Response.HasStarted)
+        {
+            if (!await TryForwardAsync(context, named, target)) throw;
+        }
+    }
+
+    /// <summary>Whether the hub's response may include files of the commit that are not catalogued.</summary>
+    private static async Task<bool> NeedsHubAsync(
+        HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
+        {
+            "" or "revision" => revision.IsPartial,
+            "tree" when target.Path.Length == 0 => revision.IsPartial,
+            "paths-info" => (await ReadPathsAsync(context)).Paths.Any(revision.MayOmit),
+            "commits" => false,
+            // A client that has the hub's file listing, or was referred to the hub for a file, needs its Xet token.
+            "xet-read-token" => true,
+            _ => revision.MayOmit(target.Path),
+        };
+
+    // The hub's branches may have moved on, and a client must not get files of two commits.
+    private async Task<bool> TryForwardAsync(
+        HttpContext context, CataloguedRevision revision, HuggingFaceRequestPath target) =>
+        ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
+            context, new(HubFallbackRoute.Pin(target, revision.Model, revision.Commit))
+            {
+                AccessCheck = GetAccessCheck(revision, target),
+                EditListing = target.Operation == "tree" ? listing => listing : null,
+                MayBeAbsent = target.Path.Length > 0,
+            });
+
+    // Without a commit, only GGUF files are taken from the hub: others could change how the catalogued weights load.
+    private async Task<bool> TryForwardQuantisationAsync(
+        HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    {
+        var isListing = target is { Operation: "tree", Path: "" };
+        var isNeeded = target.Operation == "paths-info" ? (await ReadPathsAsync(context)).Paths.All(revision.MayOmit)
+            : isListing || !target.IsApi && revision.MayOmit(target.Path);
+        return isNeeded && await fallback.TryForwardAsync(
+            context, new(HubFallbackRoute.Pin(target, revision.Revision.Model, "main"))
+            {
+                AccessCheck = GetAccessCheck(revision.Revision, target),
+                EditListing = isListing
+                    ? hub => GgufListingMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
+                    : null,
+                OwnCommit = revision.Revision.Commit,
+            });
+    }
+
+    // A hub lists a gated model's files to everyone, and a client without access would then fail to download them.
+    private static string[]? GetAccessCheck(CataloguedRevision revision, HuggingFaceRequestPath target) =>
+        target.IsApi ? ["api", "models", .. revision.Model.Split('/'), "auth-check"] : null;
+
+    private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
+    {
+        var recursive = IsSet(context, "recursive");
+        var preventCaching = (revision.IsPartial || revision.MayLackQuantisations && fallback.IsEnabled)
+            && recursive && folder.Length == 0
+            && context.Request.Headers.UserAgent.ToString().Contains("hf_hub/", StringComparison.Ordinal);
+        HuggingFaceApiJsonWriter.WriteTree(json, revision, folder, recursive, IsSet(context, "expand"), preventCaching);
+    }
+
+    private async Task HandleApiAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    {
+        var withBlobs = IsSet(context, "blobs");
         switch (target.Operation)
         {
             case "" or "revision":
+                // pipeline() names no revision. Downloads do, and must not wait for a card that they may not want.
+                var task = await tasks.ReadAsync(revision, mayFetch: target.Operation == "", context);
                 await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json => HuggingFaceApiJsonWriter.WriteInfo(json, revision, withBlobs));
+                    context, json => HuggingFaceApiJsonWriter.WriteInfo(json, revision, task, withBlobs));
                 break;
             case "tree":
-                var recursive = IsSet(context, "recursive");
                 await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json =>
-                        HuggingFaceApiJsonWriter.WriteTree(json, revision, target.Path, recursive, expand));
+                    context, json => WriteTree(json, context, revision, target.Path));
                 break;
             case "commits":
                 await HuggingFaceResponseWriter.WriteJsonAsync(
@@ -95,7 +176,10 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
                 await HuggingFaceResponseWriter.WriteJsonAsync(
                     context, json => HuggingFaceApiJsonWriter.WritePaths(json, revision, paths, expandValue));
                 break;
-            default: throw ModelEndpointException.FileNotFound(target.Operation, revision.Revision.Commit);
+            default:
+                throw new ModelEndpointException(
+                    StatusCodes.Status404NotFound, "EntryNotFound",
+                    "a WeightSwarm node does not serve files through Xet; set HF_HUB_DISABLE_XET=1");
         }
     }
 
@@ -112,14 +196,11 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
                 context.Response.StatusCode = StatusCodes.Status204NoContent;
                 break;
             case ["api", "whoami-v2"]:
+                if (await fallback.ForwardAsync(context)) break;
                 throw new ModelEndpointException(
                     StatusCodes.Status401Unauthorized, "",
                     "a WeightSwarm node has no user accounts: no token is needed");
-            default:
-                throw new ModelEndpointException(
-                    StatusCodes.Status404NotFound, "RepoNotFound",
-                    $"'{string.Join('/', parts)}' not found: a WeightSwarm node serves only models, not datasets or " +
-                    $"spaces");
+            default: throw ModelEndpointException.RouteNotFound(string.Join('/', parts));
         }
     }
 
@@ -150,6 +231,8 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
         }
         try
         {
+            // The body is buffered, and is read again if the hub does not respond.
+            if (context.Request.Body.CanSeek) context.Request.Body.Position = 0;
             using var body = await JsonDocument.ParseAsync(
                 context.Request.Body, cancellationToken: context.RequestAborted);
             var root = body.RootElement;
@@ -163,6 +246,9 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
                 StatusCodes.Status400BadRequest, "", "the request body must be {\"paths\": [\"PATH\", ...]}");
         }
     }
+
+    private static ModelEndpointException CreateReadOnlyError(int status) =>
+        new(status, "", "this is a WeightSwarm node: models are read-only");
 
     private static bool IsSet(HttpContext context, string name) => IsTrue(context.Request.Query[name]);
 

@@ -11,11 +11,19 @@ internal static class HuggingFaceApiJsonWriter
 {
     private const string PlaceholderFolderId = "0000000000000000000000000000000000000000";
 
+    private static readonly (string Kind, string Prefix)[] _refKinds =
+    [
+        ("branches", "refs/heads/"), ("tags", "refs/tags/"), ("converts", "refs/convert/"),
+        ("pullRequests", "refs/pr/"),
+    ];
+
     /// <summary>Writes the model info, with file sizes and ids only if requested.</summary>
-    public static void WriteInfo(Utf8JsonWriter json, ServedModelRevision revision, bool withBlobs)
+    public static void WriteInfo(Utf8JsonWriter json, ServedModelRevision revision, ModelTask task, bool withBlobs)
     {
         json.WriteStartObject();
         WriteModelFields(json, revision.Revision);
+        if (task.PipelineTag.Length > 0) json.WriteString("pipeline_tag", task.PipelineTag);
+        if (task.Library.Length > 0) json.WriteString("library_name", task.Library);
         json.WriteStartArray("siblings");
         foreach (var (path, file) in revision.Files)
         {
@@ -46,24 +54,29 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndArray();
     }
 
-    /// <summary>Writes the JSON list of a model's branches, one per revision, with the newest as <c>main</c>.</summary>
+    /// <summary>
+    /// Writes a model's recorded branches, tags and pull requests. The first revision is <c>main</c>, and each other
+    /// one also gets a generated branch.
+    /// </summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
     {
+        var refs = revisions.SelectMany((revision, i) => revision.Refs
+            .Select(one => one.Name.StartsWith("refs/", StringComparison.Ordinal) ? one.Name
+                : $"refs/{(one.IsTag ? "tags" : "heads")}/{one.Name}")
+            .Prepend($"refs/heads/{(i == 0 ? "main" : revision.Branch)}")
+            .Select(name => (Name: name, revision.Commit))).ToList();
         json.WriteStartObject();
-        json.WriteStartArray("branches");
-        for (var i = 0; i < revisions.Count; i++)
+        foreach (var (kind, prefix) in _refKinds)
         {
-            var name = i == 0 ? "main" : revisions[i].Branch;
-            json.WriteStartObject();
-            json.WriteString("name", name);
-            json.WriteString("ref", $"refs/heads/{name}");
-            json.WriteString("targetCommit", revisions[i].Commit);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        foreach (var other in new[] { "tags", "converts", "pullRequests" })
-        {
-            json.WriteStartArray(other);
+            json.WriteStartArray(kind);
+            foreach (var (name, commit) in refs.Where(one => one.Name.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                json.WriteStartObject();
+                json.WriteString("name", name[prefix.Length..]);
+                json.WriteString("ref", name);
+                json.WriteString("targetCommit", commit);
+                json.WriteEndObject();
+            }
             json.WriteEndArray();
         }
         json.WriteEndObject();
@@ -87,15 +100,18 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>
     /// Writes a folder's entries (the root if <paramref name="folder"/> is empty) as one page, because not all clients
-    /// paginate. <paramref name="expand"/> adds each file's last commit.
+    /// paginate. <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops
+    /// huggingface_hub from storing the listing as the commit's, which it would then use with every server.
     /// </summary>
     /// <exception cref="ModelEndpointException">There is no such folder.</exception>
     public static void WriteTree(
-        Utf8JsonWriter json, ServedModelRevision revision, string folder, bool recursive, bool expand)
+        Utf8JsonWriter json, ServedModelRevision revision, string folder, bool recursive, bool expand,
+        bool preventCaching)
     {
         var start = folder.Length == 0 ? "" : $"{folder.TrimEnd('/')}/";
         var files = revision.Files.Where(file => file.Key.StartsWith(start, StringComparison.Ordinal)).ToList();
-        if (files.Count == 0) throw ModelEndpointException.FileNotFound(folder, revision.Revision.Commit);
+        if (files.Count == 0) throw revision.CreateNotFoundError(folder.TrimEnd('/'));
+        var marked = preventCaching ? files.MinBy(file => (file.Value.IsPointer, file.Value.File.Bytes)).Value : null;
         var folders = new HashSet<string>(StringComparer.Ordinal);
         json.WriteStartArray();
         foreach (var (path, file) in files)
@@ -106,7 +122,7 @@ internal static class HuggingFaceApiJsonWriter
                 if ((recursive || !isNested) && folders.Add(path[..end])) WriteFolder(json, path[..end]);
                 isNested = true;
             }
-            if (recursive || !isNested) WriteFile(json, revision.Revision, file, expand);
+            if (recursive || !isNested) WriteFile(json, revision.Revision, file, expand, file == marked);
         }
         json.WriteEndArray();
     }
@@ -121,6 +137,22 @@ internal static class HuggingFaceApiJsonWriter
             else if (revision.Files.Keys.Any(key => key.StartsWith($"{path}/", StringComparison.Ordinal)))
                 WriteFolder(json, path);
         json.WriteEndArray();
+    }
+
+    /// <summary>Writes the manifest from which llama.cpp and ramalama read the files of a quantisation.</summary>
+    public static void WriteGgufFiles(Utf8JsonWriter json, ServedModelFile weights, ServedModelFile? projector)
+    {
+        json.WriteStartObject();
+        foreach (var (name, file) in new[] { ("ggufFile", weights), ("mmprojFile", projector) })
+        {
+            if (file is null) continue;
+            json.WriteStartObject(name);
+            json.WriteString("rfilename", file.File.Path);
+            json.WriteString("blobId", $"sha256:{file.File.Sha256}");
+            json.WriteNumber("size", file.File.Bytes);
+            json.WriteEndObject();
+        }
+        json.WriteEndObject();
     }
 
     private static void WriteModelFields(Utf8JsonWriter json, CataloguedRevision revision)
@@ -143,13 +175,16 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    private static void WriteFile(Utf8JsonWriter json, CataloguedRevision revision, ServedModelFile file, bool expand)
+    private static void WriteFile(
+        Utf8JsonWriter json, CataloguedRevision revision, ServedModelFile file, bool expand, bool isMarked = false)
     {
         json.WriteStartObject();
         json.WriteString("type", "file");
         json.WriteString("oid", file.GitId);
         json.WriteNumber("size", file.File.Bytes);
-        if (file.IsPointer) WritePointer(json, "oid", file);
+        // huggingface_hub does not store a listing that has an invalid Xet hash, and uses Xet only for LFS files.
+        if (isMarked) json.WriteString("xetHash", "");
+        else if (file.IsPointer) WritePointer(json, "oid", file);
         json.WriteString("path", file.File.Path);
         if (expand)
         {

@@ -1,3 +1,6 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
@@ -9,7 +12,7 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
 {
     private static readonly string[] _fileOperations = ["resolve", "raw"];
     private static readonly string[] _apiOperations =
-        ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs"];
+        ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs", "auth-check"];
 
     /// <summary>Whether the path is a metadata request under /api/models rather than a file download.</summary>
     public bool IsApi => !_fileOperations.Contains(Operation);
@@ -18,9 +21,11 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
     /// Parses an undecoded request path; returns null if it names no model. It must be undecoded because the slashes in
     /// a revision such as refs/pr/1 would otherwise look like path separators.
     /// </summary>
-    public static HuggingFaceRequestPath? Parse(string target)
+    public static HuggingFaceRequestPath? Parse(string target) => Parse(GetSegments(target));
+
+    /// <summary>Parses decoded path segments; returns null if they name no model.</summary>
+    public static HuggingFaceRequestPath? Parse(string[] parts)
     {
-        var parts = GetSegments(target);
         if (parts is ["api", "models", .. var named]) return ParseOperation(named, _apiOperations) ?? ParseModel(named);
         return ParseOperation(parts, _fileOperations);
     }
@@ -31,6 +36,10 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
         var end = target.IndexOf('?', StringComparison.Ordinal);
         return [.. (end < 0 ? target : target[..end]).Trim('/').Split('/').Select(Uri.UnescapeDataString)];
     }
+
+    /// <summary>Returns the URL-decoded segments of a request's path.</summary>
+    public static string[] GetSegments(HttpRequest request) =>
+        GetSegments(request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
 
     private static HuggingFaceRequestPath? ParseModel(string[] parts) =>
         parts is [_] or [_, _] && parts[0].Length > 0 ? new HuggingFaceRequestPath("", string.Join('/', parts), "", "")
@@ -44,6 +53,8 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
             if (parts.Length <= at || !operations.Contains(parts[at])) continue;
             var model = string.Join('/', parts[..at]);
             if (parts[at] == "refs") return new HuggingFaceRequestPath("refs", model, "", "");
+            if (parts[at] == "auth-check")
+                return new HuggingFaceRequestPath("auth-check", model, "", string.Join('/', parts[(at + 1)..]));
             if (parts.Length > at + 1)
                 return new HuggingFaceRequestPath(parts[at], model, parts[at + 1], string.Join('/', parts[(at + 2)..]));
         }

@@ -30,11 +30,16 @@ internal static class HuggingFaceResponseWriter
     public static Task WriteErrorAsync(HttpContext context, ModelEndpointException error)
     {
         var headers = context.Response.Headers;
-        var commit = headers["X-Repo-Commit"];
         // Discard the headers set for the file that is not being sent.
         context.Response.Clear();
-        if (commit.Count > 0) headers["X-Repo-Commit"] = commit;
-        context.Response.StatusCode = error.Status;
+        if (error.AbsentFromCommit.Length > 0) headers["X-Repo-Commit"] = error.AbsentFromCommit;
+        // Clients print only the first warning with each topic, which is the text before the first semicolon.
+        if (error.Warning.Length > 0)
+            headers["X-HF-Warning"] = ToHeaderValue($"{error.Warning.Split(';')[0]}; {error.Warning}");
+        // Ollama shows the message of every error except a 404.
+        var isHidden = error.Status == StatusCodes.Status404NotFound
+            && context.Request.Headers.UserAgent.ToString().StartsWith("ollama/", StringComparison.Ordinal);
+        context.Response.StatusCode = isHidden ? StatusCodes.Status400BadRequest : error.Status;
         if (error.Code.Length > 0) headers["X-Error-Code"] = error.Code;
         if (error.Status == StatusCodes.Status503ServiceUnavailable) headers.RetryAfter = "30";
         headers["X-Error-Message"] = ToHeaderValue(error.Message);
@@ -46,6 +51,7 @@ internal static class HuggingFaceResponseWriter
         });
     }
 
-    private static string ToHeaderValue(string text) =>
+    /// <summary>Replaces the characters that an HTTP header cannot contain.</summary>
+    public static string ToHeaderValue(string text) =>
         string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
 }

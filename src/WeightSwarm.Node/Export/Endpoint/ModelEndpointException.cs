@@ -8,21 +8,75 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class ModelEndpointException(int status, string code, string message) : Exception(message)
 {
+    private const string RepoNotFoundCode = "RepoNotFound", RevisionNotFoundCode = "RevisionNotFound";
+
     public int Status => status;
     public string Code => code;
 
-    public static ModelEndpointException ModelNotFound(string name) => new(
-        StatusCodes.Status404NotFound, "RepoNotFound",
+    /// <summary>
+    /// The commit that provably lacks the requested file; empty for any other error. Clients that are given the commit
+    /// remember permanently that the file does not exist, and do not ask Hugging Face either.
+    /// </summary>
+    public string AbsentFromCommit { get; private init; } = "";
+
+    /// <summary>A message that clients print even if they ignore the error; empty for none.</summary>
+    public string Warning { get; private init; } = "";
+
+    /// <summary>Whether the requested item is not in the catalogue, but a hub may have it.</summary>
+    public bool IsUncatalogued { get; init; }
+
+    /// <summary>Whether the catalogue lacks the whole model or revision.</summary>
+    public bool IsUnknownRevision => code is RepoNotFoundCode or RevisionNotFoundCode;
+
+    /// <summary>Whether the data is catalogued, but this node cannot supply it now.</summary>
+    public bool IsUnavailable =>
+        status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status507InsufficientStorage;
+
+    public static ModelEndpointException ModelNotFound(string name) => CreateUncatalogued(
+        RepoNotFoundCode,
         $"no model '{name}' is catalogued in this node's network; `weightswarm ls` lists the available models");
 
-    public static ModelEndpointException RevisionNotFound(string name, string revision) => new(
-        StatusCodes.Status404NotFound, "RevisionNotFound",
-        $"Invalid rev id: {revision}; `weightswarm ls` lists the revisions of {name}");
+    public static ModelEndpointException RouteNotFound(string path) => CreateUncatalogued(
+        RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models, not datasets or spaces");
 
-    public static ModelEndpointException FileNotFound(string path, string revision) => new(
-        StatusCodes.Status404NotFound, "EntryNotFound", $"{path} does not exist on \"{revision}\"");
+    public static ModelEndpointException RevisionNotFound(string name, string revision) => CreateUncatalogued(
+        RevisionNotFoundCode, $"Invalid rev id: {revision}; `weightswarm ls` lists the revisions of {name}");
+
+    /// <summary>Creates the error for a file that the commit provably does not have.</summary>
+    public static ModelEndpointException FileNotFound(string path, string commit) =>
+        new(StatusCodes.Status404NotFound, "EntryNotFound", $"{path} does not exist on \"{commit}\"")
+        {
+            AbsentFromCommit = commit,
+        };
+
+    /// <summary>
+    /// Creates the error for an uncatalogued file that the commit has (<paramref name="isInCommit"/>) or may have. It
+    /// has the code of a missing file, because any other code makes clients fail on optional files.
+    /// </summary>
+    public static ModelEndpointException FileNotPreserved(CataloguedRevision revision, string path, bool isInCommit)
+    {
+        var message = isInCommit
+            ? $"{path} is part of {revision.Model} at {revision.Commit}, but this node's network does not preserve it"
+            : $"{path} is not among the preserved files of {revision.Model} at {revision.Commit}";
+        return new(StatusCodes.Status404NotFound, "EntryNotFound", message)
+        {
+            IsUncatalogued = true,
+            Warning = isInCommit ? message : "",
+        };
+    }
 
     /// <summary>Creates a 503 error, after which clients retry or use their cached files.</summary>
     public static ModelEndpointException Unavailable(string message) =>
         new(StatusCodes.Status503ServiceUnavailable, "", message);
+
+    /// <summary>Returns this error with another remedy at the end of its messages.</summary>
+    public ModelEndpointException WithRemedy(string remedy) => new(status, code, $"{Message}; {remedy}")
+    {
+        AbsentFromCommit = AbsentFromCommit,
+        Warning = Warning.Length > 0 ? $"{Warning}; {remedy}" : "",
+        IsUncatalogued = IsUncatalogued,
+    };
+
+    private static ModelEndpointException CreateUncatalogued(string code, string message) =>
+        new(StatusCodes.Status404NotFound, code, message) { IsUncatalogued = true };
 }

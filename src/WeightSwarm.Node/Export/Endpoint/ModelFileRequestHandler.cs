@@ -11,9 +11,8 @@ internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
     internal async Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
     {
         var (response, headers) = (context.Response, context.Response.Headers);
-        // Clients use this header to distinguish a missing file from a missing model.
-        headers["X-Repo-Commit"] = revision.Revision.Commit;
         var file = revision.GetFile(target.Path);
+        headers["X-Repo-Commit"] = revision.Revision.Commit;
         var pointer = target.Operation == "raw" && file.IsRawPointer ? file.Pointer : null;
         var (bytes, tag) = (pointer?.Length ?? file.File.Bytes, $"\"{(pointer is null ? file.Tag : file.GitId)}\"");
         headers.ETag = tag;
@@ -38,6 +37,16 @@ internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
         if (pointer is null) await pieces.SendAsync(file, range, context);
         else await response.Body.WriteAsync(
             pointer.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
+    }
+
+    /// <summary>Sends generated content, or the requested range of it. <paramref name="tag"/> is its ETag.</summary>
+    internal static async Task SendBytesAsync(HttpContext context, byte[] bytes, string tag)
+    {
+        context.Response.ContentType = "application/octet-stream";
+        context.Response.Headers.ETag = tag;
+        if (SelectRange(context, bytes.Length, tag) is { } range && !HttpMethods.IsHead(context.Request.Method))
+            await context.Response.Body.WriteAsync(
+                bytes.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
     }
 
     /// <summary>Selects the range to send and sets the matching headers. Returns null if there is no body.</summary>

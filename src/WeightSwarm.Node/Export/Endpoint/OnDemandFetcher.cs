@@ -1,7 +1,10 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -13,54 +16,52 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Downloads model data that an HTTP client has requested and this node lacks. The data is stored like any other
-/// replica: in complete model slices, within the donated space, and deleted when the network no longer needs it.
+/// Downloads model data that an HTTP client has requested and this node lacks. The data is stored in complete slices
+/// within the donated space, where the swarm core treats it as a cache.
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
-    DownloadOriginTracker origins, AwaitedModelTracker wants, Clock clock)
+    DownloadOriginTracker origins, AwaitedModelTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
 {
-    private const int PrioritisedPieces = 16;
-
+    // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
-        _deadlineStep = TimeSpan.FromMilliseconds(100);
+        _deadlineStep = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>
-    /// Starts fetching the missing model slices that cover a byte range; returns null if none is missing. The model is
-    /// marked as in demand until the result is disposed.
-    /// </summary>
-    /// <exception cref="ModelEndpointException">No source is online, there is no space, or fetching is not
-    /// allowed.</exception>
-    internal async Task<IDisposable?> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
+    private readonly ConditionalWeakTable<LocalReplica, PieceRequestQueue> _requests = [];
+    // Deadlines are relative to the time of each call, so two series of calls must not overlap.
+    private readonly SemaphoreSlim _prioritising = new(1);
+
+    /// <summary>Starts a read of a byte range, and the fetches of the missing slices that cover it.</summary>
+    /// <exception cref="ModelEndpointException">No source is online, there is no space, the node is paused, or fetching
+    /// is not allowed.</exception>
+    internal async Task<ActiveRead> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
-        var cancellation = context.RequestAborted;
-        var entry = file.Content.Entry;
-        // The model may have been catalogued a moment ago.
-        if (table.FindShared(entry) is null) await queue.ReconcileAsync().WaitAsync(cancellation);
-        var replica = table.FindShared(entry);
-        var (first, last) =
-            (entry.GetSliceIndex(file.GetPieceAt(range.First)), entry.GetSliceIndex(file.GetPieceAt(range.Last)));
-        var missing = Enumerable.Range(first, last - first + 1)
-            .Where(slice => replica?[slice] != SliceState.Held).ToList();
-        if (missing.Count == 0) return null;
-        if (CrossSiteRequestDetector.HasUnknownSource(context.Request))
-            throw new ModelEndpointException(
-                StatusCodes.Status403Forbidden, "",
-                $"{file.File.Path} is incomplete on this node, and requests from a browser cannot start a download; " +
-                $"use a download tool such as curl");
-        await CheckSourcesAsync(file, missing, cancellation);
-        CheckSpace(file, replica, missing.Where(slice => replica?[slice] is null or SliceState.Missing));
-        foreach (var slice in missing) inbox.Post(new CoreInput.FetchRequested(entry, slice));
-        return wants.AddInterest(entry.ModelId);
+        var read = new ActiveRead(inbox, file, range);
+        try
+        {
+            read.Interest = await FetchAsync(read, context);
+            return read;
+        }
+        catch
+        {
+            read.Dispose();
+            throw;
+        }
     }
 
     /// <summary>
-    /// Throws if the owner has declined the model or, when <paramref name="needsSource"/> is set, if neither a peer nor
-    /// the model's download origin can supply the piece.
+    /// Throws if a piece cannot arrive: the node is paused, the owner has declined the model, or there is no space.
+    /// With <paramref name="needsSource"/>, also throws if neither a peer nor the model's origin can supply it.
     /// </summary>
-    /// <exception cref="ModelEndpointException">There is no source, or the owner has declined the model.</exception>
-    internal Task CheckAsync(ServedModelFile file, int piece, bool needsSource, CancellationToken cancellation) =>
-        CheckSourcesAsync(file, needsSource ? [file.Content.Entry.GetSliceIndex(piece)] : [], cancellation);
+    /// <returns>Whether the piece has to wait for space that other readers are using.</returns>
+    /// <exception cref="ModelEndpointException">The piece cannot arrive.</exception>
+    internal async Task<bool> CheckAsync(ActiveRead read, int piece, bool needsSource, CancellationToken cancellation)
+    {
+        var slice = read.Entry.GetSliceIndex(piece);
+        CheckPause(read.File, piece, piece);
+        await CheckSourcesAsync(read.File, needsSource ? [slice] : [], cancellation);
+        return await CheckSpaceAsync(read, [slice], cancellation);
+    }
 
     /// <summary>
     /// Whether a piece will never arrive, because the model is no longer shared or is seeded from the user's own files
@@ -73,42 +74,116 @@ internal sealed class OnDemandFetcher(
 
     /// <summary>Waits for a piece; returns false on timeout.</summary>
     internal async Task<bool> WaitForPieceAsync(
-        ServedModelFile file, int piece, TimeSpan timeout, CancellationToken cancellation)
+        ActiveRead read, int piece, TimeSpan timeout, CancellationToken cancellation)
     {
-        var model = file.Content.Entry.ModelId;
-        var slice = file.Content.Entry.GetSliceIndex(piece);
+        var entry = read.Entry;
+        var slice = entry.GetSliceIndex(piece);
         // Retry a fetch that could not start earlier or has since been cancelled.
-        inbox.Post(new CoreInput.FetchRequested(file.Content.Entry, slice));
-        await PrioritiseAsync(file, piece, cancellation);
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
-        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
+        RequestSlice(entry, slice);
+        PieceRequestQueue? requests = null;
+        try
         {
-            await timer.WaitForNextTickAsync(cancellation);
-            if (table.GetSliceState(model, slice).Held || table.HasPiece(model, piece)) return true;
+            await FlushAsync(entry, cancellation);
+            using var timer = new PeriodicTimer(_pollInterval, clock.Time);
+            for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
+            {
+                if (requests is null && table.FindShared(entry) is { } replica && replica[slice] == SliceState.Fetching)
+                {
+                    requests = _requests.GetOrAdd(replica, _ => new PieceRequestQueue());
+                    requests.Add(piece, read.LastPiece + 1);
+                    await PrioritiseAsync(replica, requests, cancellation);
+                }
+                await timer.WaitForNextTickAsync(cancellation);
+                if (table.GetSliceState(entry.ModelId, slice).Held || table.HasPiece(entry.ModelId, piece)) return true;
+            }
+            return false;
         }
-        return false;
+        finally
+        {
+            requests?.Remove(piece, read.LastPiece + 1);
+        }
     }
 
-    /// <summary>Flushes received pieces to their files, and prioritises the next ones.</summary>
-    private async Task PrioritiseAsync(ServedModelFile file, int piece, CancellationToken cancellation)
+    public void Dispose() => _prioritising.Dispose();
+
+    /// <summary>Returns the interest in the model, or null if no slice is missing.</summary>
+    private async Task<IDisposable?> FetchAsync(ActiveRead read, HttpContext context)
     {
-        var model = file.Content.Entry.ModelId;
-        if (table.Models.GetValueOrDefault(model) is not { Key: { Length: > 0 } key } replica) return;
+        var (file, entry, cancellation) = (read.File, read.Entry, context.RequestAborted);
+        // The model may have been catalogued a moment ago.
+        if (table.FindShared(entry) is null) await queue.ReconcileAsync().WaitAsync(cancellation);
+        var replica = table.FindShared(entry);
+        var missing = Enumerable.Range(read.Slices.FirstSlice, read.Slices.LastSlice - read.Slices.FirstSlice + 1)
+            .Where(slice => replica?[slice] != SliceState.Held).ToList();
+        if (missing.Count == 0) return null;
+        if (CrossSiteRequestDetector.HasUnknownSource(context.Request))
+            throw new ModelEndpointException(
+                StatusCodes.Status403Forbidden, "",
+                $"{file.File.Path} is incomplete on this node, and requests from a browser cannot start a download; " +
+                $"use a download tool such as curl");
+        CheckPause(file, read.FirstPiece, read.LastPiece);
+        await CheckSourcesAsync(file, missing, cancellation);
+        await CheckSpaceAsync(read, missing, cancellation);
+        foreach (var slice in missing) RequestSlice(entry, slice);
+        return wants.AddInterest(entry.ModelId);
+    }
+
+    // A holding that is being verified or repaired must not be requested, or it would come back as cached.
+    private void RequestSlice(Entry entry, int slice)
+    {
+        if (table.FindShared(entry)?[slice] is null or SliceState.Missing or SliceState.Trash)
+            inbox.Post(new CoreInput.FetchRequested(entry, slice));
+    }
+
+    /// <summary>Has the engine write the pieces that it has received to their files.</summary>
+    private async Task FlushAsync(Entry entry, CancellationToken cancellation)
+    {
+        if (table.FindShared(entry) is not { Key: { Length: > 0 } key }) return;
         try
         {
             await host.Engine.FlushAsync(key, cancellation);
-            var end = Math.Min(piece + PrioritisedPieces, file.Layout.FirstPiece + file.Layout.Pieces);
-            // A deadline makes the engine fetch even an unwanted piece, which could write to an unreserved slice or a
-            // shared file.
-            for (var next = piece; next < end; next++)
-                if (replica[replica.Entry.GetSliceIndex(next)] == SliceState.Fetching && !replica.Pieces.Has(next))
-                    await host.Engine.SetPieceDeadlineAsync(
-                        key, next, (next - piece + 1) * _deadlineStep, cancellation);
         }
         catch (TorrentEngineException)
         {
             // The model was just removed from the engine, or had a file error. The replica loop handles both.
         }
+    }
+
+    /// <summary>Sets the deadlines of all of a model's readers, since the engine fetches in their order.</summary>
+    private async Task PrioritiseAsync(LocalReplica replica, PieceRequestQueue requests, CancellationToken cancellation)
+    {
+        await _prioritising.WaitAsync(cancellation);
+        try
+        {
+            var place = 0;
+            foreach (var piece in requests.GetOrder(IsPending).Where(IsPending))
+                await host.Engine.SetPieceDeadlineAsync(replica.Key, piece, place++ * _deadlineStep, cancellation);
+        }
+        catch (TorrentEngineException)
+        {
+            // The model was just removed from the engine. The next wait sets the deadlines again.
+        }
+        finally
+        {
+            _prioritising.Release();
+        }
+
+        // A deadline makes the engine fetch even an unwanted piece, which could write to an unreserved slice or a
+        // shared file.
+        bool IsPending(int piece) =>
+            replica[replica.Entry.GetSliceIndex(piece)] == SliceState.Fetching && !replica.Pieces.Has(piece);
+    }
+
+    private void CheckPause(ServedModelFile file, int firstPiece, int lastPiece)
+    {
+        if (gate.Reasons is not [var pause, ..]) return;
+        var entry = file.Content.Entry;
+        if (table.FindShared(entry) is { } replica && Enumerable.Range(firstPiece, lastPiece - firstPiece + 1).All(
+            piece => replica.Pieces.Has(piece)
+                || replica[entry.GetSliceIndex(piece)] is SliceState.Held or SliceState.Trash)) return;
+        throw ModelEndpointException.Unavailable(
+            $"{file.File.Path} of {entry.Model} is incomplete on this node, and transfers are paused " +
+            $"{pause.Description}; {pause.Remedy}");
     }
 
     private async Task CheckSourcesAsync(ServedModelFile file, List<int> slices, CancellationToken cancellation)
@@ -130,23 +205,39 @@ internal sealed class OnDemandFetcher(
                 $"`weightswarm why {ShellQuoting.Quote(entry.Model)}`");
     }
 
-    private void CheckSpace(ServedModelFile file, LocalReplica? replica, IEnumerable<int> slices)
+    /// <summary>
+    /// Throws unless those of the slices that have no space yet can get it. Returns whether they have to wait for other
+    /// readers first.
+    /// </summary>
+    private async Task<bool> CheckSpaceAsync(ActiveRead read, List<int> slices, CancellationToken cancellation)
     {
-        var entry = file.Content.Entry;
-        var bytes = slices.Sum(entry.GetSliceBytes);
-        if (bytes == 0) return;
-        if (replica is { InPlace: true })
+        var (file, entry) = (read.File, read.Entry);
+        if (GetMissingBytes() == 0) return false;
+        if (table.FindShared(entry) is { InPlace: true })
             throw CreateNoSpaceError(
                 $"{entry.Model} is shared from the node owner's own folder, which is never written to");
-        var available = ledger.GetStatus().Where(d => d.AcceptsSlices)
-            .Sum(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
-        if (available < bytes)
-            throw CreateNoSpaceError(
-                $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
-                $"{ByteSize.Format(available)} of free space: donate more with `weightswarm donate SIZE`");
+        if (GetMissingBytes() <= GetFreeBytes()) return false;
+        // On the replica loop, no slice is between its reservation or deletion and the report of it to the core.
+        var (cache, free, bytes) = await queue.InvokeAsync(async stopping => (
+            await inbox.QueryAsync(core => core?.GetCacheRoom(read.Slices) ?? default, stopping), GetFreeBytes(),
+            GetMissingBytes())).WaitAsync(cancellation);
+        if (bytes <= free + cache.SpareBytes + cache.BusyBytes) return bytes > free + cache.SpareBytes;
+        var kept = cache.KeptBytes == 0 ? ""
+            : $" ({ByteSize.Format(cache.KeptBytes)} of cached parts must stay, as too few other nodes can prove them)";
+        throw CreateNoSpaceError(
+            $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
+            $"{ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +
+            "`weightswarm donate SIZE`");
+
+        long GetMissingBytes() =>
+            slices.Where(slice => table.FindShared(entry)?[slice] is null or SliceState.Missing)
+                .Sum(entry.GetSliceBytes);
 
         ModelEndpointException CreateNoSpaceError(string reason) => new(
             StatusCodes.Status507InsufficientStorage, "",
             $"{reason}; or fetch it into a folder with `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR`");
     }
+
+    private long GetFreeBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
+        .Sum(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
 }

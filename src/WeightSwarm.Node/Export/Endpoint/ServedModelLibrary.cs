@@ -1,5 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
@@ -13,11 +15,12 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ServedModelLibrary(
-    SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs)
+    SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
+    HubFallback fallback)
 {
     private const int MaxCached = 16;
 
-    // The commit proof only gives small files their Hugging Face ids, which is not worth a long wait.
+    // Clients can load a model without its commit proof, so the proof is not worth a long wait.
     private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
@@ -32,19 +35,29 @@ internal sealed class ServedModelLibrary(
         string model, CancellationToken cancellation)
     {
         var revisions = CataloguedRevision.FindAll(model, await GetCatalogueAsync(cancellation));
-        return revisions.Count > 0 ? revisions : throw ModelEndpointException.ModelNotFound(model);
+        // On a hub, a name without an organisation means one particular model, not any model with that name.
+        return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(model, revisions))
+            ? revisions : throw ModelEndpointException.ModelNotFound(model);
     }
 
-    /// <summary>Opens a revision and lists its files.</summary>
-    /// <exception cref="ModelEndpointException">The revision does not exist, or no reachable node has its file
-    /// list.</exception>
-    internal async Task<ServedModelRevision> OpenAsync(string model, string revision, CancellationToken cancellation)
+    private static bool IsHubName(string name, IReadOnlyList<CataloguedRevision> revisions) =>
+        name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
+        || revisions.Any(revision => revision.Entries.Any(entry => entry.Aliases.HasName(name)));
+
+    /// <summary>Finds a model's revision by any of its names.</summary>
+    /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
+    internal async Task<CataloguedRevision> FindAsync(string model, string revision, CancellationToken cancellation) =>
+        CataloguedRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
+        ?? throw ModelEndpointException.RevisionNotFound(model, revision);
+
+    /// <summary>Lists a revision's files.</summary>
+    /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
+    internal async Task<ServedModelRevision> OpenAsync(CataloguedRevision named, CancellationToken cancellation)
     {
-        var named = CataloguedRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
-            ?? throw ModelEndpointException.RevisionNotFound(model, revision);
         if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
         var (isComplete, reason) = (true, "");
+        var found = new List<VerifiedCommitProof>();
         // Local entries come first, so they win when several entries have the same file.
         foreach (var entry in named.Entries.OrderByDescending(entry => table.GetContent(entry.ModelId) is not null))
         {
@@ -52,15 +65,22 @@ internal sealed class ServedModelLibrary(
                 core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
             var (content, problem) = table.FindShared(entry)?.Content is { } local
                 ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
-            if (content is null) (isComplete, reason) = (false, problem);
-            else foreach (var file in await GetFilesAsync(content, holders, cancellation))
-                files.TryAdd(file.File.Path, file);
+            if (content is null)
+            {
+                (isComplete, reason) = (false, problem);
+                continue;
+            }
+            var proof = await TryGetProofAsync(content, holders, cancellation);
+            if (proof is not null) found.Add(proof);
+            foreach (var file in GetFiles(content, proof)) files.TryAdd(file.File.Path, file);
         }
         if (files.Count == 0)
             throw ModelEndpointException.Unavailable(
                 $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
                 $"hold it");
-        var served = new ServedModelRevision(named, files, isComplete);
+        var listing = found.Count == 0 ? null
+            : new GitCommitListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
+        var served = new ServedModelRevision(named, files, listing);
         if (isComplete) AddToCache(served);
         return served;
     }
@@ -70,14 +90,14 @@ internal sealed class ServedModelLibrary(
     /// necessary.
     /// </summary>
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
-        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
-    {
-        var proof = await TryGetProofAsync(content, holders, cancellation);
-        return proof is null
+        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
+        GetFiles(content, await TryGetProofAsync(content, holders, cancellation));
+
+    private static IEnumerable<ServedModelFile> GetFiles(ValidatedModelMetadata content, VerifiedCommitProof? proof) =>
+        proof is null
             ? Enumerable.Range(0, content.Manifest.Files.Length)
                 .Select(i => ServedModelFile.CreateWithoutProof(content, i))
             : proof.Chain.Files.Select((file, i) => new ServedModelFile(content, i, file.Id, file.IsPointer));
-    }
 
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)

@@ -28,13 +28,16 @@ internal sealed partial class VerifiedFileStreamer(
     internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
         var cancellation = context.RequestAborted;
-        using var wanted = await missing.RequestAsync(file, range, context);
-        using var source = new VerifiedPieceReader(file, file.GetPieceAt(range.Last));
+        using var read = await missing.RequestAsync(file, range, context);
+        using var source = new VerifiedPieceReader(file, read.LastPiece);
         var (offset, end) = (range.First, range.Last + 1);
         var (lastProgress, damaged, mismatches) = (clock.Now, -1, 0);
         while (offset < end)
         {
-            var ready = FindReadyEnd(file, offset, end);
+            var piece = file.GetPieceAt(offset);
+            var nextOnDisk = piece == source.CurrentPiece ? piece + 1 : piece;
+            read.AdvanceTo(nextOnDisk);
+            var ready = FindReadyEnd(file, Math.Clamp(file.GetPieceOffset(nextOnDisk), offset, end), end);
             var sendLimit = ready == end ? end : ready - ReserveBytes;
             var before = offset;
             if (offset < sendLimit) offset = await CopyAsync(file, source, offset, sendLimit, context);
@@ -54,11 +57,14 @@ internal sealed partial class VerifiedFileStreamer(
                 throw CreateFailure(file, offset, "is damaged, changed or not shared");
             if (clock.Now.Since(lastProgress) > StallTimeoutMs) throw CreateFailure(file, offset, "has stalled");
             // A holder may return while the client waits, but a repair without a source is not worth waiting for.
-            await missing.CheckAsync(file, awaited, !context.Response.HasStarted || awaited == damaged, cancellation);
+            var needsSource = !context.Response.HasStarted || awaited == damaged;
+            var waitsForSpace = await missing.CheckAsync(read, awaited, needsSource, cancellation);
             if (!context.Response.HasStarted && clock.Now.Since(lastProgress) > FirstByteTimeoutMs)
-                throw ModelEndpointException.Unavailable(
-                    $"{file.File.Path} is being fetched, but no data has arrived yet");
-            var hasArrived = await missing.WaitForPieceAsync(file, awaited, _trickleInterval, cancellation);
+                throw ModelEndpointException.Unavailable(waitsForSpace
+                    ? $"{file.File.Path} needs space that other downloads from this node are using; retry when they " +
+                        "have finished, or donate more with `weightswarm donate SIZE`"
+                    : $"{file.File.Path} is being fetched, but no data has arrived yet");
+            var hasArrived = await missing.WaitForPieceAsync(read, awaited, _trickleInterval, cancellation);
             if (!hasArrived && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
         }
     }

@@ -16,6 +16,9 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
     private readonly Queue<(int Piece, Task<byte[]?> Bytes)> _ahead = new();
     private (int Piece, byte[] Bytes)? _current;
 
+    /// <summary>The piece that is in memory and needs no further read from disk; null if none.</summary>
+    public int? CurrentPiece => _current?.Piece;
+
     /// <summary>Returns a piece's bytes, valid until the next call; empty if it is corrupt or not on disk.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(LocalReplica replica, int piece)
     {
@@ -40,7 +43,6 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
 
     private void Fill(LocalReplica replica, int piece)
     {
-
         for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;

@@ -18,7 +18,7 @@ public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string L
 /// <summary>A small metadata file that the tool reads to find the model's files.</summary>
 /// <param name="Path">The destination.</param>
 /// <param name="Text">The contents.</param>
-/// <param name="SignificantText">The significant part of the text. An existing file that contains it is
-/// equivalent.</param>
+/// <param name="SignificantParts">An existing file that contains all of these is equivalent.</param>
 /// <param name="IsRequired">Whether the tool needs it to find the model.</param>
-public sealed record ToolCacheMetadataFile(string Path, string Text, string SignificantText, bool IsRequired);
+public sealed record ToolCacheMetadataFile(
+    string Path, string Text, ImmutableArray<string> SignificantParts, bool IsRequired);

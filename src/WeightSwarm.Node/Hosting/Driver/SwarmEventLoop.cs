@@ -155,6 +155,8 @@ internal sealed class SwarmEventLoop(
     /// <summary>Persists records before any output runs, so that nothing is sent that a crash could lose.</summary>
     private void Persist(List<CoreOutput> outputs)
     {
+        // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
+        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCache>().Select(save => save.Marks)]);
         // Claims are short-lived and are made again after a restart, so they are not stored.
         var accepted = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
             .ToList();
@@ -208,6 +210,7 @@ internal sealed class SwarmEventLoop(
             case CoreOutput.RequestTimedHash request: timed.Enqueue(request); break;
             case CoreOutput.RequestProgressProof request: progress.Enqueue(request); break;
             case CoreOutput.MoveToTrash release: fetches.MoveToTrash(release); break;
+            case CoreOutput.Evict evict: fetches.Evict(evict.Model, evict.Slice); break;
         }
     }
 }

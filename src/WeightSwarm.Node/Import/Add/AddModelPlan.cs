@@ -27,6 +27,9 @@ internal sealed record AddModelPlan(
     /// </summary>
     public CommitCoverage Extent { get; init; }
 
+    /// <summary>The branches, tags and former name that the hub or its local cache gives for this commit.</summary>
+    public ModelAliases Aliases { get; init; } = ModelAliases.None;
+
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>
     public string PartialName { get; init; } = "";
 
@@ -54,7 +57,9 @@ internal sealed record AddModelPlan(
         var scan = ModelFolderScanner.Run(source.Path, choice, cancellation);
         if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
         var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
-        List<string> notes = [.. IncludeExcludeCheck.Run(request, scan)];
+        List<string> notes =
+            [.. IncludeExcludeCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
+        notes.AddRange(ExcludedFileNotes.WarnOfKeptSecrets(scan));
         // The daemon's own downloads are in a donation, and were verified when they finished.
         if (request.Donation is null) notes.AddRange(PartialReplicaImportGuard.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
@@ -67,6 +72,8 @@ internal sealed record AddModelPlan(
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
+            Aliases = request.HubModel?.Aliases ?? (extent == CommitCoverage.Unknown
+                ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Choice = choice,
             CardProblem = card?.Reason ?? "",
@@ -134,7 +141,7 @@ internal sealed record AddModelPlan(
     {
         try
         {
-            return new ModelFileFilter(request.Include, request.Exclude);
+            return new ModelFileFilter(request.Include, request.Exclude) { IsPublished = request.HubModel is not null };
         }
         catch (ArgumentException e)
         {

@@ -147,7 +147,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
 
     public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(
         ControlExit.Usage, "no-licence",
-        $"{name} is not catalogued yet: specify its licence to add it, such as --licence Apache-2.0"
+        $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
+            "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
 
     private static IEnumerable<Entry> GetEntries(SwarmCore? core) => core?.View?.Models.Select(m => m.Entry) ?? [];

@@ -33,6 +33,16 @@ internal static class ExcludedFileNotes
                 $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
     }
 
+    /// <summary>Warns of downloaded files that were kept although they appear to contain a secret.</summary>
+    public static IEnumerable<string> WarnOfKeptSecrets(FolderScanResult scan)
+    {
+        var secrets = scan.Files.Where(file => file.PublishedSecret is not null)
+            .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
+        if (secrets.Count > 0)
+            yield return "warning: kept because the model needs them and the hub has already published them: " +
+                $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
+    }
+
     private static string FormatNames(List<SkippedPath> items, int max)
     {
         var names = items.Take(max)

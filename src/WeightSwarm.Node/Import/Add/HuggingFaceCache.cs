@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -67,6 +68,33 @@ internal static class HuggingFaceCache
             .. ListFolders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
                 .ThenByDescending(Directory.GetLastWriteTimeUtc).ThenBy(f => f, StringComparer.Ordinal),
         ];
+    }
+
+    /// <summary>
+    /// Returns the branches and tags of a snapshot's commit; none for any other path. Each is dated by its file, so an
+    /// old cache does not override what the hub has said since.
+    /// </summary>
+    public static ModelAliases ReadRefs(string path, string commit)
+    {
+        if (FindRepository(path) is not { } repository) return ModelAliases.None;
+        var folder = Path.Combine(repository, "refs");
+        var options = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 3 };
+        try
+        {
+            return ModelAliases.Create(
+                Directory.EnumerateFiles(folder, "*", options).Order(StringComparer.Ordinal)
+                    .Where(file => SmallFileReader.ReadLines(file).FirstOrDefault() == commit)
+                    .Select(file => new GitRef(
+                        GitRef.Shorten(Path.GetRelativePath(folder, file)), IsTag: false,
+                        Math.Max(0, new DateTimeOffset(File.GetLastWriteTimeUtc(file)).ToUnixTimeMilliseconds())))
+                    .Where(one => !commit.StartsWith(one.Name, StringComparison.Ordinal))
+                    .OrderBy(one => one.Name != GitRef.Main),
+                []);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return ModelAliases.None;
+        }
     }
 
     /// <summary>

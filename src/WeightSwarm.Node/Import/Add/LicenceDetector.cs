@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -9,19 +10,17 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Detects a model's licence from its other files when the card names none.</summary>
 internal static class LicenceDetector
 {
-    private static readonly string[] _names = ["LICENSE", "LICENSE.txt", "LICENSE.md", "LICENCE"];
-
-    /// <summary>Returns the SPDX id from a licence file beside the weights or from a GGUF header, or null.</summary>
+    /// <summary>
+    /// Returns the SPDX id from the licence files beside the weights or, if there are none, from a GGUF header. Returns
+    /// null if it is not certain.
+    /// </summary>
     public static string? Detect(FolderScanResult scan, CancellationToken cancellation) =>
-        _names.Select(name => FromTextFile(Path.Combine(scan.Root, name)))
-            .FirstOrDefault(licence => licence is not null)
-            ?? scan.Files.Where(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Gguf).Take(1)
+        ListFiles(scan.Root) is { Count: > 0 } files ? FromLicenceFiles(files)
+            : scan.Files.Where(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Gguf).Take(1)
                 .Select(file => FromGguf(file.FullPath, cancellation)).FirstOrDefault();
 
     /// <summary>Identifies the licence in a licence text file; null if it is not recognised.</summary>
-    public static string? FromTextFile(string path) =>
-        LicenceTextDetector.Identify(
-            Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path, LicenceTextDetector.MaxBytes)));
+    public static string? FromTextFile(string path) => LicenceTextDetector.Identify(ReadText(path));
 
     /// <summary>Reads the licence from a GGUF header; null if there is none.</summary>
     public static string? FromGguf(string path, CancellationToken cancellation)
@@ -37,6 +36,25 @@ internal static class LicenceDetector
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
+        }
+    }
+
+    private static string? FromLicenceFiles(List<string> paths) =>
+        AccompanyingFiles.CoverOnlyCode(paths.Select(path => Path.GetFileName(path)))
+            ? null : LicenceTextDetector.IdentifyAll(paths.Select(ReadText));
+
+    private static string ReadText(string path) =>
+        Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path, LicenceTextDetector.MaxBytes));
+
+    private static List<string> ListFiles(string folder)
+    {
+        try
+        {
+            return [.. Directory.EnumerateFiles(folder).Where(p => AccompanyingFiles.IsLicence(Path.GetFileName(p)))];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
         }
     }
 }

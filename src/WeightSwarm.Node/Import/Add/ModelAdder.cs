@@ -7,6 +7,7 @@ using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
@@ -43,6 +44,9 @@ internal sealed record AddModelRequest(
     /// If unknown, it is detected from the folder.
     /// </summary>
     public CommitCoverage Extent { get; init; }
+
+    /// <summary>The hub's description of a downloaded model; null if the files did not come from a hub.</summary>
+    public HuggingFaceModel? HubModel { get; init; }
 
     /// <summary>
     /// Description of where a new model came from; empty means Hugging Face or a compatible server, under the model's
@@ -93,6 +97,7 @@ internal sealed class ModelAdder(
     private readonly FolderStillChangingCheck _changeCheck = new(clock);
     private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
     private readonly GitCommitProofBuilder _proofs = new(store.Content, clock);
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
     /// <summary>Adds a model. The result is durable on return.</summary>
     /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
@@ -160,6 +165,7 @@ internal sealed class ModelAdder(
         if (await _matcher.FindExactAsync(model, cancellation) is not { } entry) return null;
         await JoinAsync(entry, add.Request, add.Scan.Root, model, cancellation);
         store.Ingest.Delete(add.TorrentName);
+        entry = await RecordAliasesAsync(add, entry, cancellation);
         return CreateExistingOutcome(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
     }
 
@@ -201,10 +207,25 @@ internal sealed class ModelAdder(
         var notes = BuildNotes(add.Plan, facts, model, add.Request);
         await JoinAsync(entry, add.Request, add.Scan.Root, model, cancellation);
         store.Ingest.Delete(add.TorrentName);
+        entry = await RecordAliasesAsync(add, entry, cancellation);
         notes.AddRange(IgnoredAddOptionNotes.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
             GetExplicitLicence(add.Request, add.Plan)));
         return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
+    }
+
+    /// <summary>Records the aliases of the added files on the entry that already has these files.</summary>
+    private async Task<Entry> RecordAliasesAsync(PendingModelAdd add, Entry entry, CancellationToken cancellation)
+    {
+        var (request, aliases) = (add.Request, GetAliases(add));
+        // The same files may be catalogued in another repository, whose branches differ.
+        if (entry.Model != request.Name && !aliases.HasName(entry.Model)) return entry;
+        var names = aliases.Names.Add(request.Name).Except([entry.Model], StringComparer.OrdinalIgnoreCase);
+        var seen = ModelAliases.Create(aliases.Refs, names);
+        if (entry.Revision == request.Revision)
+            return (await _aliases.RecordAsync(entry, seen, isRequested: false, cancellation)).Entry;
+        return request.HubModel is { } hub && entry.Model == request.Name
+            ? await _aliases.RecordSameFilesAsync(entry, hub.Commit, seen, cancellation) : entry;
     }
 
     /// <summary>Adds a new model to the catalogue with <paramref name="key"/>; without a key, proposes it.</summary>
@@ -220,6 +241,10 @@ internal sealed class ModelAdder(
         if (proof.Note.Length > 0) notes.Add(proof.Note);
         var extent = request.Extent != CommitCoverage.Unknown ? request.Extent : add.Plan.Extent;
         entry = entry with { Facts = facts.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
+        entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
+        if (key?.Curator is { } curator)
+            notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
+                .Select(other => $"the former name {other} does not count: it is outside this curator's scope"));
         if (extent == CommitCoverage.Unconfirmed)
             notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
@@ -289,6 +314,10 @@ internal sealed class ModelAdder(
             return plan;
         },
         cancellation);
+
+    // The date of a file in a cache may be in the future.
+    private ModelAliases GetAliases(PendingModelAdd add) => add.Request.HubModel is not null
+        ? add.Plan.Aliases : add.Plan.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
 
     // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
     private static ModelName? GuessName(CatalogueMatchCandidates candidates) =>

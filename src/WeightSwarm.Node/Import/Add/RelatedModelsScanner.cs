@@ -19,6 +19,17 @@ internal static class RelatedModelsScanner
         return reader.Build(ModelCardReader.Read(scan.Root));
     }
 
+    /// <summary>Returns a warning for each configuration file that cannot be parsed.</summary>
+    public static IEnumerable<string> WarnOfMalformedConfigs(FolderScanResult scan)
+    {
+        var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var reader = new RelatedModelsReader("", files.Keys);
+        foreach (var path in reader.ConfigPaths)
+            if (!reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
+                yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and other " +
+                    "models that it needs may go unnoticed";
+    }
+
     private static void ReadHeader(RelatedModelsReader reader, ScannedFile file)
     {
         try

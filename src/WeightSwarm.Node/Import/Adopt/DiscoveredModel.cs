@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -13,7 +14,11 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
 /// <param name="Path">Absolute path.</param>
-public sealed record ExternalToolModelFolder(string Tool, string Path);
+public sealed record ExternalToolModelFolder(string Tool, string Path)
+{
+    /// <summary>LM Studio's model folder, resolved, if it is this folder or overlaps it; otherwise empty.</summary>
+    internal string LmStudioRoot { get; init; } = "";
+}
 
 /// <summary>
 /// A model that another program stores on this machine. Only the headers of its weight files have been read.
@@ -59,6 +64,12 @@ public sealed record DiscoveredModel
     /// <summary>Why the model may be the user's private work, as a phrase to follow its name; may be empty.</summary>
     public string PrivateReason { get; init; } = "";
 
+    /// <summary>The model's tags in Ollama, starting with the one in <see cref="Source"/>.</summary>
+    public ImmutableArray<string> Tags { get; init; } = [];
+
+    /// <summary>The name, template and parameters with which Ollama pulled the model; null for other models.</summary>
+    public OllamaSetupInfo? OllamaSetup { get; init; }
+
     /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
@@ -66,14 +77,16 @@ public sealed record DiscoveredModel
     public string Title => Name.Length > 0 ? Name : Path;
 
     /// <summary>
-    /// Whether the text refers to this model. It may be the name or the name's last segment (ignoring case), or the
-    /// model's page URL. '@' and a revision prefix may follow.
+    /// Whether the text refers to this model. It may be the name or the name's last segment (ignoring case), its
+    /// name in Ollama, or the model's page URL. ':' and an Ollama tag, and '@' and a revision prefix, may follow.
     /// </summary>
     public bool Matches(string text)
     {
         var address = ModelReference.Parse(text);
-        return (EqualsIgnoreCase(Name, address.Name)
-            || EqualsIgnoreCase(Name[(Name.LastIndexOf('/') + 1)..], address.Name))
+        string[] names =
+            [Name, Name[(Name.LastIndexOf('/') + 1)..], OllamaModelName.Parse(Source)?.ShortName.Split(':')[0] ?? Name];
+        return names.SelectMany(name => Tags.Select(tag => $"{name}:{tag}").Append(name))
+                .Contains(address.Name, StringComparer.OrdinalIgnoreCase)
             && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
             && (address.Path.Length == 0 || Files.Any(file => ModelReference.Selects(address.Path, file.Path)));
     }
@@ -91,7 +104,4 @@ public sealed record DiscoveredModel
                 ? PartialCommitRevisionNamer.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
-
-    private static bool EqualsIgnoreCase(string left, string right) =>
-        left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

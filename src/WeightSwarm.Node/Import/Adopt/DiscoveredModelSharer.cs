@@ -1,8 +1,11 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Import.Adopt;
@@ -12,14 +15,30 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class DiscoveredModelSharer(
-    ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelSharer parts, NodeStore store, StateFolder state)
+    ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelSharer parts, NodeStore store, StateFolder state,
+    CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+
     /// <summary>
     /// Starts sharing a model; the result is on disk on return. The caller must be able to read the files. A non-empty
     /// licence overrides the model's own. If cancelled, nothing is shared.
     /// </summary>
     /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
+        DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
+    {
+        var result = await ShareAsync(model, licence, caller, progress, phase, cancellation);
+        // The source names only one tag, so the others with the same content are recorded as references.
+        if (OllamaModelName.Parse(result.Entry.Source) is not { } source || result.Entry.Model != model.Name
+            || result.Entry.Bytes != model.Bytes || model.Tags.All(tag => tag == source.Tag)) return result;
+        var tags = ModelAliases.Create(model.Tags.Select(tag => new GitRef(tag, IsTag: true, clock.Now.UnixMs)), []);
+        var (entry, _) = await _aliases.RecordAsync(result.Entry, tags, isRequested: false, cancellation);
+        return result with { Entry = entry };
+    }
+
+    private async Task<AddModelResult> ShareAsync(
         DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
         Action<string> phase, CancellationToken cancellation)
     {
@@ -37,9 +56,14 @@ internal sealed class DiscoveredModelSharer(
         // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
         // selection of files, and passing a licence makes that a separate revision.
         if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
+        // Giving a name would discard a commit; without one, the name may come from settings that only the user sees.
         if (model.IsPlain)
             return await adder.AddAsync(
-                new AddModelRequest(model.Path, "", licence, "", 0) { Caller = caller }, progress, phase, cancellation);
+                new AddModelRequest(model.Path, model.Revision.Length == 0 ? model.Name : "", licence, "", 0)
+                {
+                    Caller = caller,
+                },
+                progress, phase, cancellation);
         if (model.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",

@@ -6,11 +6,13 @@ public static class KnownModelFolders
     /// <summary>Display names of the programs whose model folders are searched.</summary>
     public const string HuggingFace = "Hugging Face", Ollama = "Ollama", LmStudio = "LM Studio";
 
+    internal const string ModelScope = "ModelScope";
+
     private const string LlamaCpp = "llama.cpp";
 
     /// <summary>
-    /// Lists the programs' model folders, both those set by environment variables and the defaults, because moving a
-    /// cache often leaves models behind. Does not check that they exist. The home path is absolute or empty.
+    /// Lists the programs' model folders, both the configured ones and the defaults, because moving a cache
+    /// often leaves models behind. Does not check that they exist. The home path is absolute or empty.
     /// </summary>
     public static ImmutableArray<ExternalToolModelFolder> List(Func<string, string?> environment, string home) =>
     [
@@ -20,23 +22,24 @@ public static class KnownModelFolders
     ];
 
     /// <summary>
-    /// Returns the absolute path of the model folder that a known program currently uses: the one set by an environment
-    /// variable, else the first default that exists, else the default it would create. Null if no variable is set and
+    /// Returns the absolute path of the model folder that a known program currently uses: the configured one, else the
+    /// first default that exists, else the default it would create. Null if no variable is set and
     /// <paramref name="home"/> is empty.
     /// </summary>
     public static string? FindActive(string tool, Func<string, string?> environment, string home)
     {
         var locations = ListLocations(environment, home).Where(location => location.Tool == tool).ToList();
-        return (locations.Find(location => location.IsFromVariable)
+        return (locations.Find(location => location.IsConfigured)
             ?? locations.Find(location => Directory.Exists(location.Path))
             ?? locations.FirstOrDefault())?.Path;
     }
 
-    private sealed record StoreLocation(string Tool, string Path, bool IsFromVariable);
+    private sealed record StoreLocation(string Tool, string Path, bool IsConfigured);
 
     private static IEnumerable<StoreLocation> ListLocations(Func<string, string?> environment, string home)
     {
         var caches = ReadVariable("XDG_CACHE_HOME") ?? CombineOrNull(home, ".cache");
+        string?[] lmStudio = [CombineOrNull(home, ".lmstudio"), CombineOrNull(caches, "lm-studio")];
         (string Tool, string? Path, bool IsNamed)[] locations =
         [
             (HuggingFace, ReadVariable("HF_HUB_CACHE"), true),
@@ -47,8 +50,10 @@ public static class KnownModelFolders
             (HuggingFace, ReadVariable("TRANSFORMERS_CACHE"), false),
             (Ollama, ReadVariable("OLLAMA_MODELS"), true), (Ollama, CombineOrNull(home, ".ollama/models"), false),
             (Ollama, "/usr/share/ollama/.ollama/models", false), (Ollama, "/var/snap/ollama/common/models", false),
-            (LmStudio, CombineOrNull(home, ".lmstudio/models"), false),
-            (LmStudio, CombineOrNull(caches, "lm-studio/models"), false),
+            .. LmStudioFolders.ListConfigured(home, lmStudio).Select(folder => (LmStudio, (string?)folder, true)),
+            .. lmStudio.Select(data => (LmStudio, CombineOrNull(data, "models"), false)),
+            (ModelScope, ReadVariable("MODELSCOPE_CACHE"), true),
+            (ModelScope, CombineOrNull(home, ".cache/modelscope"), false),
             (LlamaCpp, ReadVariable("LLAMA_CACHE"), true), (LlamaCpp, CombineOrNull(caches, "llama.cpp"), false),
         ];
         return locations.Where(location => location.Path is not null)

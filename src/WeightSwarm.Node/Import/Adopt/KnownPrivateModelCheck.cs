@@ -1,14 +1,21 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using SurveyRequest = WeightSwarm.V1.SurveyRequest;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
+/// <summary>The result of checking a model's source.</summary>
+/// <param name="PrivateReason">Why the model is not public, as a phrase to follow its name; may be empty.</param>
+/// <param name="Licence">The SPDX identifier that Hugging Face gives for the model's commit; may be empty.</param>
+internal sealed record ModelAccess(string PrivateReason = "", string Licence = "");
+
 /// <summary>
-/// Finds the models known to be private: those from a private network that this node used to belong to, and private
-/// Hugging Face repositories.
+/// Finds the models known not to be public: those from a private network that this node used to belong to, and private
+/// or gated Hugging Face repositories. Also fetches the licence of a commit that was cached without its model card.
 /// </summary>
 internal sealed class KnownPrivateModelCheck(
     NodeStore store, DaemonOptions options, DownloadOriginTracker origins, LocalHttpPort web, Clock clock)
@@ -17,30 +24,35 @@ internal sealed class KnownPrivateModelCheck(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Returns, for each model, why it is private (a phrase to follow its name) or an empty string. Null models are
-    /// skipped. The endpoint is the user's HF_ENDPOINT and may be empty. Hugging Face is queried only with a token,
-    /// because without one a private model looks deleted.
+    /// Checks each model; null models are skipped. Without a token a private repository looks deleted, so Hugging Face
+    /// is then queried only for the models that need a licence.
     /// </summary>
-    public async Task<string[]> ExplainAsync(
-        IReadOnlyList<DiscoveredModel?> models, string endpoint, string token, CancellationToken cancellation)
+    public async Task<ModelAccess[]> CheckAsync(
+        IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,
+        CancellationToken cancellation)
     {
         var restrictions = store.Offers.GetRestrictions();
         var restricted = store.Entries.List()
             .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == CatalogueSubmissionRestriction.Private)
             .ToList();
-        var reasons = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
-            ? "comes from a private network" : "").ToArray();
-        if (token.Length == 0) return reasons;
+        var results = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
+            ? new ModelAccess("comes from a private network") : new ModelAccess()).ToArray();
+        // Licences are a convenience, so on a machine that is offline they share one timeout.
+        using var licenceTimeout = new CancellationTokenSource(_timeout, clock.Time);
         await Parallel.ForAsync(
             0, models.Count,
             new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation },
             async (i, stop) =>
             {
-                if (reasons[i].Length == 0 && models[i] is { Name.Length: > 0 } model && IsFromHub(model)
-                    && await IsPrivateAsync(model.Name, endpoint, token, stop))
-                    reasons[i] = "is a private repository on Hugging Face";
+                if (results[i].PrivateReason.Length > 0 || models[i] is not { Name.Length: > 0 } model
+                    || !IsFromHub(model)) return;
+                var commit = needsLicence(model) ? GitCommitProofVerifier.GetCommitId(model.Revision) : null;
+                if (request.Token.Length == 0 && commit is null) return;
+                using var own = new CancellationTokenSource(_timeout, clock.Time);
+                var timeout = request.Token.Length == 0 ? licenceTimeout : own;
+                results[i] = await QueryHubAsync(model.Name, commit, request, timeout.Token, stop);
             });
-        return reasons;
+        return results;
     }
 
     private static bool Resembles(Entry entry, DiscoveredModel model) =>
@@ -50,29 +62,43 @@ internal sealed class KnownPrivateModelCheck(
     private static bool IsFromHub(DiscoveredModel model) =>
         model.Source.Length == 0 || PrivateModelDetector.IsPublicHost(model.Source.Split('/')[0]);
 
-    private async Task<bool> IsPrivateAsync(string name, string endpoint, string token, CancellationToken cancellation)
+    private async Task<ModelAccess> QueryHubAsync(
+        string name, string? commit, SurveyRequest request, CancellationToken timeout, CancellationToken cancellation)
     {
-        using var timeout = new CancellationTokenSource(_timeout, clock.Time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation);
+        var access = new ModelAccess();
         try
         {
-            var choice = HuggingFaceModelReference.Parse(name, "", endpoint, options, web.Number);
+            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, web.Number);
+            var network = request.Proxy is { } proxy
+                ? options.WithCallerProxy(new ProxyVariables(proxy.Https, proxy.Http, proxy.NoProxy)) : options;
             using var client =
-                new HuggingFaceClient(choice, choice.FilterToken(token), options, () => origins.Timings, clock)
+                new HuggingFaceClient(choice, choice.FilterToken(request.Token), network, () => origins.Timings, clock)
                 {
                     MaxAttempts = 1,
                 };
-            using var info = (await client.GetJsonAsync(choice.Hub.GetInfoUrl(name, ""), linked.Token)).Json;
-            _ = HuggingFaceJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
-            return false;
+            var model = await ReadAsync("");
+            if (model.IsGated) access = new ModelAccess("is gated on Hugging Face");
+            if (commit is null) return access;
+            // The licence may have changed since the cached commit.
+            if (model.Commit != commit) model = await ReadAsync(commit);
+            if (model.Commit != commit || model.Licences.IsEmpty) return access;
+            var card = LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
+            return access with { Licence = card.Licence ?? "" };
+
+            async Task<HuggingFaceModel> ReadAsync(string revision)
+            {
+                using var info = (await client.GetJsonAsync(choice.Hub.GetInfoUrl(name, revision), linked.Token)).Json;
+                return HuggingFaceJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
+            }
         }
         catch (ControlException e)
         {
-            return e.Code == "private";
+            return e.Code == "private" ? new ModelAccess("is a private repository on Hugging Face") : access;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return false;
+            return access;
         }
     }
 }

@@ -20,12 +20,12 @@ public static class LocalModelSearch
 {
     /// <summary>Searches the given model folders. One that is reachable by several paths is searched once.</summary>
     public static LocalModelSearchResult Run(
-        IEnumerable<ExternalToolModelFolder> stores, CancellationToken cancellation = default)
+        IReadOnlyCollection<ExternalToolModelFolder> stores, CancellationToken cancellation = default)
     {
         var models = ImmutableArray.CreateBuilder<DiscoveredModel>();
         var searched = ImmutableArray.CreateBuilder<SearchedModelFolder>();
         var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var store in stores)
+        foreach (var store in stores.Select(store => store with { LmStudioRoot = FindLmStudioRoot(store, stores) }))
         {
             if (!seen.Add(ModelLocation.Resolve(store.Path))) continue;
             var problem = GetReadError(store.Path);
@@ -36,6 +36,16 @@ public static class LocalModelSearch
                     models.Add(model);
         }
         return new LocalModelSearchResult(models.ToImmutable(), searched.ToImmutable());
+    }
+
+    // A folder that the user gives may be, contain or be inside LM Studio's.
+    private static string FindLmStudioRoot(ExternalToolModelFolder store, IEnumerable<ExternalToolModelFolder> stores)
+    {
+        var own = ModelLocation.Resolve(store.Path).TrimEnd('/') + "/";
+        return stores.Where(other => other.Tool == KnownModelFolders.LmStudio)
+            .Select(other => ModelLocation.Resolve(other.Path))
+            .FirstOrDefault(root => own.StartsWith(root + "/", StringComparison.Ordinal)
+                || root.StartsWith(own, StringComparison.Ordinal)) ?? "";
     }
 
     private static string GetReadError(string path)

@@ -20,14 +20,18 @@ internal static class ModelFolderReader
         try
         {
             var source = ModelLocation.FindAll(path, "")[0];
-            found = found with { Name = NormaliseName(source.Name), Revision = source.Commit };
+            var fromModelScope = ModelScopeCache.FindName(source.Path);
+            var name = fromModelScope ?? ModelName.Parse(source.Name, out _)?.ToString()
+                ?? LmStudioFolders.FindName(store.LmStudioRoot, source.Path) ?? "";
+            found = found with { Name = name, Revision = source.Commit };
+            if (fromModelScope is not null && ModelScopeCache.ListUnfinished(source.Path).ToList() is [_, ..] partial)
+                return found with { Missing = [.. partial], HasWeights = true };
             if (ListBrokenLinks(path) is { Length: > 0 } broken)
                 return found with { Missing = broken, HasWeights = true };
             var plan = AddModelPlan.Create(new AddModelRequest(path, "", "", "", 0), cancellation);
             var facts = ModelInspector.Inspect(plan.Scan, cancellation);
             return found with
             {
-                Name = plan.Name?.ToString() ?? "",
                 Revision = plan.Revision,
                 IsCompleteCommit = plan.Extent == CommitCoverage.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
@@ -50,8 +54,6 @@ internal static class ModelFolderReader
             return found with { Problem = e.Message, HasWeights = true };
         }
     }
-
-    private static string NormaliseName(string text) => ModelName.Parse(text, out _)?.ToString() ?? "";
 
     private static ImmutableArray<DiscoveredModelFile> ListFiles(FolderScanResult scan, string commit)
     {

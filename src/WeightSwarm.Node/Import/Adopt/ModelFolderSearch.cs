@@ -30,14 +30,17 @@ internal static class ModelFolderSearch
         var folders = ListOrEmpty(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
         var weights = files.Where(WeightFileNames.IsWeightFile).ToList();
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
-        var isSingleModel = names.Contains("model_index.json") || weights.Count > 0 && (
+        var isRoot = names.Contains("model_index.json") || ModelScopeCache.FindName(folder) is not null;
+        var isSingleModel = isRoot || weights.Count > 0 && (
             names.Intersect(_modelMarkers, StringComparer.OrdinalIgnoreCase).Any()
             // A folder of shards is one model; any other loose weight file is a separate model.
             || weights.Exists(file => ShardFileName.Parse(file) is not null)
-            || ModelLocation.FindAll(folder, "")[0].Name.Length > 0);
+            || ModelLocation.FindAll(folder, "")[0].Name.Length > 0
+            || LmStudioFolders.FindName(store.LmStudioRoot, folder) is not null);
         if (isSingleModel) return [ModelFolderReader.Read(store, folder, cancellation)];
         return weights.Select(file => ModelFolderReader.Read(store, file, cancellation)).Concat(folders
             .Where(subfolder => depth < MaxDepth && Path.GetFileName(subfolder)[0] != '.')
+            .Where(subfolder => store.Tool != KnownModelFolders.ModelScope || Path.GetFileName(subfolder) != "datasets")
             .Where(subfolder => new DirectoryInfo(subfolder).LinkTarget is null)
             .SelectMany(subfolder => SearchFolder(store, subfolder, depth + 1, cancellation)));
     }

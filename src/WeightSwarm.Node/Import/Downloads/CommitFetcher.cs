@@ -9,54 +9,78 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
 /// Fetches a model's git commit from the server that served its files, under the download's restrictions: the same
-/// addresses are allowed, and the access token is sent to no other server.
+/// addresses and proxy are used, and the access token is sent to no other server.
 /// </summary>
 internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker origins, Clock clock)
 {
     // The model is already downloaded, so a hub that keeps failing costs only the proof.
     private const int MaxAttempts = 4;
 
+    // With the delay doubling up to a minute, these attempts outlast a rate limit window of five minutes.
+    private const int MaxRateLimitedAttempts = 11, MaxDoublings = 6;
+
     // The server has to build the pack before it responds.
     private const long MinStallTimeoutMs = 10_000;
 
     private readonly GitCommitFetcher _source = new(clock);
 
+    /// <summary>Whether to wait out a hub's rate limit, which takes minutes.</summary>
+    public bool WaitsForRateLimit { get; init; }
+
     /// <summary>
     /// Fetches the commit (40 hexadecimal digits) and the trees that lead to the files. The model is ORG/MODEL as named
-    /// on the server, and the token may be empty. <paramref name="folder"/> is scratch space for git, on a disk with
-    /// free space, and is deleted afterwards.
+    /// on the server. <paramref name="folder"/> is scratch space for git, on a disk with free space, and is deleted
+    /// afterwards.
     /// </summary>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(
-        HuggingFaceServer hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
+        HubAccess access, string model, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                var addresses = await HuggingFaceClient.ResolveAddressesAsync(hub, options, cancellation);
-                var remote = new GitRemote(hub.GetGitUrl(model), token, addresses)
-                {
-                    Connector = options.IsBound ? new BoundConnector(options) : null,
-                };
+                var remote = await CreateRemoteAsync(access, model, cancellation);
                 return await _source.FetchAsync(
                     remote, commit, paths, folder,
                     TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs)),
                     cancellation);
             }
-            catch (Exception e) when (e is GitException { IsFinal: false } or SocketException && attempt < MaxAttempts)
+            catch (Exception e) when (
+                e is GitException { IsFinal: false } or SocketException && attempt < GetMaxAttempts(e))
             {
                 onRetry(e.Message);
-                await Task.Delay(
-                    TimeSpan.FromMilliseconds(Backoff.Compute(origins.Timings.OriginRetryMs, attempt)), clock.Time,
-                    cancellation);
+                // Git asks for a user name after a 401. A public model needs no token.
+                if (e.Message.Contains("could not read Username", StringComparison.Ordinal))
+                    access = access with { Token = "" };
+                var delayMs = Backoff.Compute(origins.Timings.OriginRetryMs, Math.Min(attempt, MaxDoublings));
+                await Task.Delay(TimeSpan.FromMilliseconds(delayMs), clock.Time, cancellation);
             }
             catch (SocketException e)
             {
-                throw new GitException($"cannot resolve {hub}: {e.Message}", e);
+                throw new GitException($"cannot reach {access.Hub}: {e.Message}", e);
             }
         }
+    }
+
+    private int GetMaxAttempts(Exception error) =>
+        WaitsForRateLimit && error.Message.Contains("error: 429", StringComparison.Ordinal)
+            ? MaxRateLimitedAttempts : MaxAttempts;
+
+    private async Task<GitRemote> CreateRemoteAsync(HubAccess access, string model, CancellationToken cancellation)
+    {
+        var url = access.Server.GetGitUrl(model);
+        var router = HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
+        var proxy = router.SelectProxy(url);
+        var addresses = await (proxy is null
+            ? router.ResolveAllowedAsync(url.DnsSafeHost, cancellation)
+            : router.ResolveProxyAsync(proxy, cancellation));
+        return new GitRemote(url, access.Token, addresses)
+        {
+            Connector = options.IsBound || proxy is not null ? new BoundConnector(options) : null,
+            Proxy = proxy,
+        };
     }
 }

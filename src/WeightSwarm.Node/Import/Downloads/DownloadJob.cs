@@ -1,17 +1,16 @@
+using System.Collections.Concurrent;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A running or finished download. Can be read from any thread.</summary>
-internal sealed class DownloadJob(StoredDownloadJob stored) : IDisposable
+/// <summary>A running or finished download, or a lookup that precedes one. Can be read from any thread.</summary>
+internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : IDisposable
 {
-    private readonly TaskCompletionSource<AddModelResult> _done =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private readonly TaskCompletionSource<string> _token = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
+    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
+    private volatile CancellationTokenSource _accessChanged = new();
+    private volatile HubAccess _access = access;
 
     public StoredDownloadJob Stored { get; set; } = stored;
 
@@ -21,24 +20,47 @@ internal sealed class DownloadJob(StoredDownloadJob stored) : IDisposable
 
     public DownloadJobProgress Progress { get; } = new();
 
-    /// <summary>Completes with the added model, or fails with the reason.</summary>
-    public Task<AddModelResult> Done => _done.Task;
+    /// <summary>Whether this is the lookup for a preview, which is not stored and never leads to a download.</summary>
+    public bool IsPreview { get; init; }
+
+    /// <summary>Completes when the job succeeds, or fails with the reason.</summary>
+    public Task Done => _done.Task;
+
+    /// <summary>The model that a download has added; null until then.</summary>
+    public AddModelResult? Added { get; set; }
+
+    /// <summary>The result of a lookup; null until it succeeds.</summary>
+    public HubLookupResult? Found { get; set; }
 
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>The Hugging Face access token. If there is none yet, a later <c>add</c> can supply it.</summary>
-    public Task<string> Token => _token.Task;
+    /// <summary>The hub and the means to reach it. A later <c>add</c> can replace them. Unused for a torrent.</summary>
+    public HubAccess Access => _access;
+
+    /// <summary>Cancelled when <see cref="Access"/> is next replaced. Read this first.</summary>
+    public CancellationToken AccessChanged => _accessChanged.Token;
 
     public bool NeedsToken { get; set; }
 
-    public bool HasToken => _token.Task.IsCompleted;
+    /// <summary>Whether the hub rejected the access token and served the files without it.</summary>
+    public bool IsTokenRejected { get; set; }
 
-    public void SetToken(string token)
+    /// <summary>
+    /// The bytes written so far of each unfinished range, so that a pause or a change of hub loses none. They are not
+    /// flushed, so this is not stored.
+    /// </summary>
+    public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
+
+    /// <summary>Replaces <see cref="Access"/>. Calls must not overlap.</summary>
+    public void SetAccess(HubAccess replacement)
     {
-        if (token.Length > 0) _token.TrySetResult(token);
+        var earlier = _accessChanged;
+        _access = replacement;
+        _accessChanged = new CancellationTokenSource();
+        _ = earlier.CancelAsync();
     }
 
-    public void Succeed(AddModelResult outcome) => _done.TrySetResult(outcome);
+    public void Succeed() => _done.TrySetResult();
 
     public void Fail(Exception error)
     {
@@ -50,11 +72,18 @@ internal sealed class DownloadJob(StoredDownloadJob stored) : IDisposable
     /// <summary>The error to record for a cancelled job; null if the owner cancelled it.</summary>
     public ControlException? CancelReason { get; private set; }
 
-    public void Cancel(ControlException? reason = null)
+    /// <summary>Cancels the job unless it is finished, and waits for it to end.</summary>
+    public async Task StopAsync(ControlException? reason)
     {
+        if (IsFinished) return;
         CancelReason = reason;
-        _cancelled.Cancel();
+        await _cancelled.CancelAsync();
+        await Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _cancelled.Dispose();
+    public void Dispose()
+    {
+        _cancelled.Dispose();
+        _accessChanged.Dispose();
+    }
 }

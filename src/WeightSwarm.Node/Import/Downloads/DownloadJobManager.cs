@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Gossip;
@@ -36,13 +35,9 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private readonly DownloadJobRunner _run;
     private readonly DownloadJobStore _store;
-    private readonly DaemonOptions _options;
-    private readonly DownloadOriginTracker _origins;
+    private readonly DownloadDonationChooser _donations;
     private readonly ModelAdder _adder;
-    private readonly GitCommitCatalogueMatcher _commits;
     private readonly TorrentDownloader _torrents;
-    private readonly DonationLedger _ledger;
-    private readonly IdenticalFileFinder _identical;
     private readonly SwarmCoreWorkQueue _inbox;
     private readonly WorkPauseGate _gate;
     private readonly Clock _clock;
@@ -52,55 +47,32 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     public DownloadJobManager(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins,
         ModelAdder adder, SwarmCoreWorkQueue inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
-        WorkPauseGate gate, MonthlyTrafficCounter traffic,
+        WorkPauseGate gate, BandwidthLimiter bandwidth, TrafficMeter traffic, LocalHttpPort web,
         GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
         : base(failure)
     {
-        (_options, _origins, _adder, _ledger, _inbox, _clock) = (options, origins, adder, ledger, inbox, clock);
+        (_adder, _inbox, _clock, _torrents, _gate) = (adder, inbox, clock, torrents, gate);
         _log = logs.CreateLogger<DownloadJobManager>();
         _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
-        (_torrents, _identical, _gate, _commits) = (torrents, identical, gate, commits);
-        _run = new DownloadJobRunner(options, store, ledger, origins, adder, torrents, identical, traffic, clock);
+        _donations = new DownloadDonationChooser(ledger, identical);
+        var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
+        Lookups = new HubLookupRunner(this, planner, _donations, commits, inbox, clock);
+        _run = new DownloadJobRunner(
+            options, store, ledger, origins, adder, torrents, identical, bandwidth, traffic, clock);
     }
 
+    /// <summary>The entry point for adding a model from a hub.</summary>
+    internal HubLookupRunner Lookups { get; }
+
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
-    internal IEnumerable<string> Fetching => _jobs.Values.Where(job => !job.IsFinished).Select(job => job.Stored.Model);
+    internal IEnumerable<string> Fetching =>
+        _jobs.Values.Where(job => !job.IsFinished && !job.IsPreview).Select(job => job.Stored.Model);
 
     /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<DownloadJob> List() => [.. _jobs.Values];
 
     /// <summary>Warnings about download jobs that failed or are waiting for a Hugging Face access token.</summary>
     public IEnumerable<DownloadJobWarning> Warnings => _jobs.Values.Select(GetWarning).OfType<DownloadJobWarning>();
-
-    /// <summary>
-    /// Queries Hugging Face and plans which files to add, without downloading or starting a job.
-    /// <paramref name="ownPort"/> is the port of this daemon's local HTTP server.
-    /// </summary>
-    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
-    internal async Task<HuggingFaceAddPlan> PlanAsync(
-        HuggingFaceAddRequest request, int ownPort, CancellationToken cancellation)
-    {
-        var choice = HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, _options, ownPort)
-            .WithRevision(request.Revision);
-        var token = choice.FilterToken(request.Token);
-        using var client = new HuggingFaceClient(choice, token, _options, () => _origins.Timings, _clock);
-        var model = await new HuggingFaceModelReader(client, choice, token.Length > 0).ReadAsync(cancellation);
-        var plan = await _commits.CompareAsync(HuggingFaceAddPlan.Create(request, choice, model), cancellation);
-        if (plan.Known is null)
-            await _adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
-        if (!plan.IsPreserved) ChooseDonation(CreateStoredJob(plan, request), plan.Model.Files, earlier: null);
-        return plan;
-    }
-
-    /// <summary>Queries Hugging Face for the other models that the planned model depends on.</summary>
-    internal async Task<RelatedModels> GetRelatedAsync(
-        HuggingFaceAddPlan plan, string token, CancellationToken cancellation)
-    {
-        using var client = new HuggingFaceClient(
-            plan.Choice, plan.Choice.FilterToken(token), _options, () => _origins.Timings, _clock);
-        return await new HuggingFaceDependencyReader(client, plan.Choice.Hub, _clock)
-            .ReadAsync(plan.Model, cancellation);
-    }
 
     /// <summary>Plans how to add a torrent, using metadata fetched from peers. Starts no download or job.</summary>
     /// <exception cref="ControlException">The torrent is unavailable or may not be added.</exception>
@@ -119,23 +91,16 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         if (plan.Preserved is not null) return plan;
         // Otherwise the licence comes from the model card, once it has been downloaded.
         if (plan.Licence.Length > 0) await _adder.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
-        ChooseDonation(wanted, files: [], earlier: null);
+        _donations.Choose(wanted, files: [], earlier: null);
         return plan;
     }
-
-    /// <summary>Starts downloading a model, or returns the job that is already doing so.</summary>
-    /// <exception cref="ControlException">No donation has enough free space.</exception>
-    internal Task<DownloadJob> StartAsync(
-        HuggingFaceAddPlan plan, HuggingFaceAddRequest request, CancellationToken cancellation) => StartAsync(
-        CreateStoredJob(plan, request), plan.Model.Files, folder => folder.Prepare(plan.Model),
-        plan.Choice.FilterToken(request.Token), cancellation);
 
     /// <summary>Starts downloading a torrent, or returns the job that is already doing so.</summary>
     /// <exception cref="ControlException">No donation has enough free space.</exception>
     internal Task<DownloadJob> StartAsync(
-        TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) =>
-        StartAsync(CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List), token: "",
-            cancellation);
+        TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
+        CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List),
+        new HubAccess(plan.Magnet, Token: "", ProxyVariables.None), lookup: null, cancellation);
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
     /// <exception cref="ControlException">There is no such job.</exception>
@@ -146,8 +111,9 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
                 || ModelReference.Parse(name).Name.Equals(job.Stored.Model, StringComparison.OrdinalIgnoreCase))
             ?? throw new ControlException(
                 ControlExit.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
-        job.Cancel();
-        if (!job.IsFinished) await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await job.StopAsync(reason: null);
+        // A lookup may have started its download just before it was cancelled.
+        if (job.Found?.Download is { } download) await (job = download).StopAsync(reason: null);
         await _run.DiscardAsync(job.Stored);
         Forget(job);
     }
@@ -161,8 +127,9 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         await _started.Task;
         foreach (var job in _jobs.Values.Where(job => !job.IsFinished))
         {
-            job.Cancel(NetworkMembershipService.NetworkChanged(job.Stored.Model));
-            await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var reason = NetworkMembershipService.NetworkChanged(job.Stored.Model);
+            await job.StopAsync(reason);
+            if (job.Found?.Download is { } download) await download.StopAsync(reason);
         }
     }
 
@@ -171,7 +138,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         var oldest = (_clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
         lock (_lock)
             foreach (var stored in _store.List())
-                if (stored.EndedMs == 0) StartJob(stored, token: "", stopping);
+                if (stored.EndedMs == 0) StartJob(stored, stored.RestoreAccess(), stopping);
                 else if (stored.EndedMs < oldest) _store.Remove(stored.Number);
                 else _jobs = _jobs.Add(stored.Number, RestoreFinished(stored));
         _started.SetResult(stopping);
@@ -182,7 +149,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         finally
         {
             // Wait for the jobs, because the services they write to must outlive them.
-            Task ends = Task.WhenAll(_jobs.Values.Where(job => !job.IsFinished).Select(job => job.Done));
+            Task ends;
+            lock (_lock) ends = Task.WhenAll(_jobs.Values.Where(job => !job.IsFinished).Select(job => job.Done));
             await ends.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -193,36 +161,73 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         if (disposing) _slots.Dispose();
     }
 
-    private async Task<DownloadJob> StartAsync(
-        StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
-        string token, CancellationToken cancellation)
+    /// <summary>Starts a lookup job, or returns the one that an identical command has started.</summary>
+    internal async Task<DownloadJob> StartLookupAsync(
+        StoredDownloadJob wanted, HubAccess access, bool isPreview, Func<DownloadJob, CancellationToken, Task> work,
+        CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
         {
-            var same = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(wanted));
-            if (same is { IsFinished: false })
-            {
-                // A job that runs against another hub must not get this hub's token.
-                if (same.Stored.Hub == wanted.Hub) same.SetToken(token);
-                return same;
-            }
-            var donation = ChooseDonation(wanted, files, same?.Stored.Donation);
-            var stored = wanted with
-            {
-                Number = same?.Number ?? _jobs.Keys.DefaultIfEmpty(0).Max() + 1,
-                Donation = donation.Id,
-                StartedMs = _clock.Now.UnixMs,
-            };
-            prepare(stored.GetDownloadFolder(donation.Path));
-            _store.Save(stored);
-            return StartJob(stored, token, stopping);
+            var same = _jobs.Values.FirstOrDefault(job => job is { IsFinished: false, IsPreview: false }
+                && job.Access == access && wanted.Lookup!.IsSame(job.Stored.Lookup)
+                && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
+                == (wanted.Licence, wanted.Copies, wanted.Force));
+            if (same is not null && !isPreview) return same;
+            var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access) { IsPreview = isPreview };
+            if (!isPreview) _store.Save(started.Stored);
+            return StartJob(started, ended => work(started, ended), stopping);
         }
     }
 
-    private static StoredDownloadJob CreateStoredJob(HuggingFaceAddPlan plan, HuggingFaceAddRequest request) => new(
-        0, plan.Name.ToString(), plan.Revision, plan.Choice.Hub.ToString(), plan.Licence, request.Copies, request.Force,
-        Guid.Empty, plan.Model.Bytes, 0);
+    /// <summary>
+    /// Starts a download, or returns the job that is already doing so. It replaces <paramref name="lookup"/>, if any.
+    /// </summary>
+    internal async Task<DownloadJob> StartAsync(
+        StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
+        HubAccess access, DownloadJob? lookup, CancellationToken cancellation)
+    {
+        var stopping = await _started.Task.WaitAsync(cancellation);
+        lock (_lock)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(wanted));
+            if (job is { IsFinished: false })
+            {
+                if (!wanted.IsTorrent) SwitchAccess(job, access);
+            }
+            else
+            {
+                var donation = _donations.Choose(wanted, files, job?.Stored.Donation);
+                var stored = wanted with
+                {
+                    Number = job?.Number ?? lookup?.Number ?? GetNextNumber(),
+                    Donation = donation.Id,
+                    StartedMs = _clock.Now.UnixMs,
+                };
+                prepare(stored.GetDownloadFolder(donation.Path));
+                _store.Save(stored);
+                job = StartJob(stored, access, stopping);
+            }
+            if (lookup is not null) Forget(lookup);
+            return job;
+        }
+    }
+
+    /// <summary>Makes a running job continue with the hub, token and proxy of the latest command.</summary>
+    private void SwitchAccess(DownloadJob job, HubAccess access)
+    {
+        var current = job.Access;
+        // A token is kept only for the hub that it was given for.
+        if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
+        if (access == current) return;
+        var stored = job.Stored.WithAccess(access);
+        if (stored != job.Stored) _store.Save(stored);
+        job.Stored = stored;
+        job.SetAccess(access);
+    }
+
+    private int GetNextNumber() => _jobs.Keys.DefaultIfEmpty(0).Max() + 1;
 
     private static StoredDownloadJob CreateStoredJob(TorrentAddPlan plan, TorrentAddRequest request) => new(
         0, plan.Name.ToString(), request.Revision, plan.Magnet, plan.Licence, request.Copies, request.Force, Guid.Empty,
@@ -236,7 +241,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     private static DownloadJobWarning? GetWarning(DownloadJob job) =>
-        job.Stored.Exit != 0
+        job.Stored.Exit != 0 && !job.IsPreview
             ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} was not added: {job.Stored.Problem}")
         : !job.IsFinished && job.NeedsToken
             ? new(job.Number, job.Stored.Model,
@@ -245,64 +250,42 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private static DownloadJob RestoreFinished(StoredDownloadJob stored)
     {
-        var job = new DownloadJob(stored);
+        var job = new DownloadJob(stored, stored.RestoreAccess());
         if (stored.Exit != 0)
             job.Fail(new ControlException((ControlExit)stored.Exit, stored.Code, stored.Problem));
         return job;
     }
 
-    private Donation ChooseDonation(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
+    private DownloadJob StartJob(StoredDownloadJob stored, HubAccess access, CancellationToken stopping)
     {
-        var present = _ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsWritable: true })
-            .ToList();
-        // A download that has already started stays in its donation.
-        if (present.Find(d => d.Donation.Id == earlier
-            || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Path)) is { } started)
-            return started.Donation;
-        var (best, _) = present.Select(d => (Status: d, ToCome: wanted.Bytes - CountHeldBytes(files, d.Donation)))
-            .Where(d => d.ToCome <= d.Status.AvailableBytes).OrderBy(d => d.ToCome)
-            .ThenByDescending(d => d.Status.AvailableBytes)
-            .FirstOrDefault();
-        if (best is not null) return best.Donation;
-        var maxFreeBytes = present.Select(d => d.AvailableBytes).DefaultIfEmpty(0).Max();
-        throw new ControlException(
-            ControlExit.NoSpace, "no-room",
-            $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
-                ? "this node has no donation to store it in"
-                : $"no donation on this node has more than {ByteSize.Format((ulong)maxFreeBytes)} free")
-                + ": donate more with `weightswarm donate SIZE`"
-                + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
+        var job = new DownloadJob(stored, access);
+        return StartJob(
+            job,
+            ended => stored.Lookup is { } lookup ? Lookups.ResumeAsync(job, lookup, ended) : DownloadAsync(job, ended),
+            stopping);
     }
 
-    /// <summary>Returns the total size of the given files already in the donated folder for other models.</summary>
-    private long CountHeldBytes(IReadOnlyList<HuggingFaceFile> files, Donation donation)
+    private DownloadJob StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
     {
-        var held = _identical.GetHeldFiles(donation.Id);
-        return files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
-    }
-
-    private DownloadJob StartJob(StoredDownloadJob stored, string token, CancellationToken stopping)
-    {
-        var job = new DownloadJob(stored);
-        job.SetToken(token);
-        _jobs = _jobs.SetItem(stored.Number, job);
-        _running.Start(() => RunAsync(job, stopping));
+        _jobs = _jobs.SetItem(job.Number, job);
+        _running.Start(() => RunAsync(job, work, stopping));
         return job;
     }
 
-    private async Task RunAsync(DownloadJob job, CancellationToken stopping)
+    private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var added = job.Added = await RunUnlessPausedAsync(job, cancellation);
+        SaveResult(job, stored => stored.IsTorrent ? stored with { Revision = added.Entry.Revision } : stored);
+        LogAdded(job.Stored.Model, job.Stored.Hub);
+    }
+
+    private async Task RunAsync(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping, job.Cancelled);
         try
         {
-            var outcome = await RunUnlessPausedAsync(job, ended.Token);
-            SaveResult(job, job.Stored with
-            {
-                EndedMs = _clock.Now.UnixMs,
-                Revision = job.Stored.IsTorrent ? outcome.Entry.Revision : job.Stored.Revision,
-            });
-            LogAdded(job.Stored.Model, job.Stored.Hub);
-            job.Succeed(outcome);
+            await work(ended.Token);
+            job.Succeed();
         }
         catch (OperationCanceledException) when (job.CancelReason is { } reason)
         {
@@ -336,16 +319,12 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private void Fail(DownloadJob job, ControlException problem)
     {
-        LogFailed(job.Stored.Model, problem.Message);
+        if (!job.IsPreview) LogFailed(job.Stored.Model, problem.Message);
         try
         {
-            SaveResult(job, job.Stored with
-            {
-                EndedMs = _clock.Now.UnixMs,
-                Problem = problem.Message,
-                Code = problem.Code,
-                Exit = (int)problem.Exit,
-            });
+            SaveResult(
+                job,
+                stored => stored with { Problem = problem.Message, Code = problem.Code, Exit = (int)problem.Exit });
         }
         finally
         {
@@ -353,7 +332,10 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>Runs a job unless the node is paused. A pause interrupts it like a shutdown, until resumed.</summary>
+    /// <summary>
+    /// Runs a job unless the node is paused. A pause interrupts it like a shutdown, until resumed. So does a change of
+    /// its hub, token or proxy.
+    /// </summary>
     private async Task<AddModelResult> RunUnlessPausedAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
@@ -361,7 +343,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             if (_gate.Reasons is [var reason, ..])
                 job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
             await _gate.WaitUntilOpenAsync(cancellation);
-            using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _gate.PauseToken);
+            using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
+                cancellation, _gate.PauseToken, job.AccessChanged);
             try
             {
                 return await RunInSlotAsync(job, unpaused.Token);
@@ -369,7 +352,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             catch (OperationCanceledException)
                 when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
-                // The next iteration waits for the pause to end.
+                // The next iteration waits for the pause to end, and uses the current hub.
             }
         }
     }
@@ -390,18 +373,25 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    private void SaveResult(DownloadJob job, StoredDownloadJob stored)
-    {
-        job.Stored = stored;
-        _store.Save(stored);
-    }
-
-    private void Forget(DownloadJob job)
+    /// <summary>Marks a job as finished, with the given changes.</summary>
+    internal void SaveResult(DownloadJob job, Func<StoredDownloadJob, StoredDownloadJob> change)
     {
         lock (_lock)
         {
+            job.Stored = change(job.Stored) with { EndedMs = _clock.Now.UnixMs };
+            if (!job.IsPreview) _store.Save(job.Stored);
+        }
+    }
+
+    /// <summary>Removes a job that has ended from the list.</summary>
+    internal void Forget(DownloadJob job)
+    {
+        lock (_lock)
+        {
+            // Another job may have taken over the number.
+            if (_jobs.GetValueOrDefault(job.Number) != job) return;
             _jobs = _jobs.Remove(job.Number);
-            _store.Remove(job.Number);
+            if (!job.IsPreview) _store.Remove(job.Number);
         }
     }
 

@@ -38,6 +38,10 @@ internal sealed class DownloadJobProgress
     {
         lock (_lock) _current = _current with { WaitReason = reason };
     }
+
+    /// <summary>Sets the wait reason and the local time of the next attempt.</summary>
+    public void SetWaiting(string reason, DateTimeOffset retryAt) =>
+        SetWaiting(string.Create(CultureInfo.InvariantCulture, $"{reason}; retrying at {retryAt:HH:mm:ss}"));
 }
 
 /// <summary>

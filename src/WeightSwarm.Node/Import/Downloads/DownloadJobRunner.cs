@@ -16,24 +16,31 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
 internal sealed class DownloadJobRunner(
     DaemonOptions options, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins, ModelAdder adder,
-    TorrentDownloader torrents, IdenticalFileFinder identical, MonthlyTrafficCounter traffic, Clock clock)
+    TorrentDownloader torrents, IdenticalFileFinder identical, BandwidthLimiter bandwidth, TrafficMeter traffic,
+    Clock clock)
 {
     private const string DonationReturnedCode = "donation-returned";
     private const int MaxChangedRetries = 3;
 
-    private readonly CommitFetcher _commits = new(options, origins, clock);
+    private static readonly TimeSpan _evictionInterval = TimeSpan.FromSeconds(1);
+
+    private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
     /// <summary>
     /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
-    /// days.
+    /// days. The caller must cancel the wait and call again when the job's access changes.
     /// </summary>
     /// <exception cref="ControlException">The job's donation no longer exists.</exception>
     public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
     {
         var donation = await WaitForDonationAsync(job, cancellation);
         if (job.Stored.IsTorrent) return;
-        var folder = job.Stored.GetDownloadFolder(donation.Path);
-        await GetTokenAsync(job, folder.ReadModel() is { IsGated: true }, cancellation);
+        // Tokens are never stored, so the owner must supply one again after a restart.
+        job.NeedsToken =
+            job.Access.IsRestored && job.Stored.GetDownloadFolder(donation.Path).ReadModel() is { IsGated: true };
+        if (!job.NeedsToken) return;
+        job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
+        await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, cancellation);
     }
 
     /// <summary>Downloads and adds the model, waiting while the disk is offline or full.</summary>
@@ -66,23 +73,24 @@ internal sealed class DownloadJobRunner(
     private async Task<AddModelResult> RunHubAsync(
         DownloadJob job, Donation donation, ModelDownloadFolder folder, CancellationToken cancellation)
     {
-        var (stored, name) = (job.Stored, job.Stored.ParseName());
+        var (stored, name, access) = (job.Stored, job.Stored.ParseName(), job.Access);
         var model = folder.ReadModel() ?? throw CreateDownloadGoneError(stored, folder);
-        var filesUrl = new HuggingFaceServer(new Uri(stored.Hub + "/")).GetFilesUrl(stored.Model, model.Commit);
+        var filesUrl = access.Server.GetFilesUrl(stored.Model, model.Commit);
         var moved = Directory.Exists(folder.Files)
             ? null : FindMovedFolder(donation, name.GetTorrentName(stored.Revision));
-        if (moved is null) folder.Prepare(model);
-        using var reservation = moved is null ? await DownloadAsync(job, model, folder, filesUrl, cancellation) : null;
+        if (moved is null && !Directory.Exists(folder.Files)) folder.Prepare(model);
+        using var reservation = moved is null
+            ? await DownloadAsync(job, access, model, folder, filesUrl, cancellation) : null;
         var request = new AddModelRequest(
             moved ?? folder.Files, stored.Model, stored.Licence, stored.Revision, stored.Copies, stored.Force,
             model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl)
         {
             Donation = donation.Id,
+            HubModel = model,
             Extent = stored.Revision == model.Commit ? CommitCoverage.Commit : CommitCoverage.Selection,
-            FetchProof = async (commit, paths, ended) => await _commits.FetchAsync(
-                new HuggingFaceServer(new Uri(stored.Hub + "/")), stored.Model, job.HasToken
-                    ? await job.Token : "", commit, paths,
-                folder.Git, job.Progress.SetWaiting, ended),
+            FetchProof = (commit, paths, ended) => _commits.FetchAsync(
+                job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
+                job.Progress.SetWaiting, ended),
         };
         var outcome = await AddAsync(job, request, cancellation);
         reservation?.Complete();
@@ -177,30 +185,33 @@ internal sealed class DownloadJobRunner(
     }
 
     private async Task<SpaceReservation> DownloadAsync(
-        DownloadJob job, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
+        DownloadJob job, HubAccess access, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
         CancellationToken cancellation)
     {
         var origin = Origin.Parse(filesUrl, out var fault)
             ?? throw new ControlException(ControlExit.Usage, "bad-hub", $"'{filesUrl}' {fault}");
         var files = new DownloadOriginFileUrls(
-            origin, file => (model.Files[file].Path, model.Files[file].Bytes),
-            await GetTokenAsync(job, model.IsGated, cancellation));
-        using var http =
-            HuggingFaceClient.CreateHttpClient(new HuggingFaceServer(new Uri(job.Stored.Hub + "/")), options);
+            origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
+        using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
         var key = new ImportHashCacheKey(
             job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
             model.Files.Length > 1);
         using var check = new DownloadVerifier(store.Ingest, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
-        var source = new OriginRangeDownloader(http, clock) { OnReceived = traffic.Add };
+        var share = new HubDownloadBandwidth(traffic, clock.Time);
+        var source = new HubRangeFetcher(
+            new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
+            origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
+            new OriginRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
+            () => origins.Timings, clock, job.Progress);
         var download = new ModelDownload(
-            model, folder, files, origins.GetServer(origin), source, log, check,
-            () => origins.Timings, clock, job.Progress, () => CheckDonation(job));
+            model, folder, source, log, job.PartialRanges, check, job.Progress, () => CheckDonation(job));
         var missing = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
         var reservation = await ReserveAsync(job, missing, cancellation);
         try
         {
-            await download.RunAsync(reservation, cancellation);
+            using (await bandwidth.JoinAsync(share, cancellation)) await download.RunAsync(reservation, cancellation);
+            job.IsTokenRejected = files.IsTokenRejected;
             return reservation;
         }
         catch (Exception e)
@@ -211,29 +222,17 @@ internal sealed class DownloadJobRunner(
         }
     }
 
-    /// <summary>
-    /// Gets the Hugging Face access token, waiting for it if the model is gated. Tokens are never stored, so the owner
-    /// must supply it again after a restart.
-    /// </summary>
-    private static async Task<string> GetTokenAsync(DownloadJob job, bool isGated, CancellationToken cancellation)
-    {
-        if (!job.HasToken && !isGated) return "";
-        job.NeedsToken = !job.HasToken;
-        if (job.NeedsToken)
-            job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
-        var token = await job.Token.WaitAsync(cancellation);
-        job.NeedsToken = false;
-        return token;
-    }
-
     private async Task<SpaceReservation> ReserveAsync(DownloadJob job, long bytes, CancellationToken cancellation)
     {
         while (true)
         {
             if (ledger.TryReserve(job.Stored.Donation, bytes) is { } reservation) return reservation;
+            var hasCache = ledger.Cache.GetBytes(job.Stored.Donation) > 0;
             job.Progress.SetWaiting(
-                $"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space");
-            await DelayAsync(cancellation);
+                $"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space"
+                + (hasCache ? "; cached parts make room once other nodes have proved that they have them" : ""));
+            if (hasCache) ledger.Cache.Request(job.Stored.Donation, bytes);
+            await (hasCache ? Task.Delay(_evictionInterval, clock.Time, cancellation) : DelayAsync(cancellation));
         }
     }
 

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
@@ -17,10 +18,14 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class GitCommitCatalogueMatcher(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
 {
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+
     /// <summary>Records in the plan the catalogue entry with all the planned files, and those lacking some.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
+        var seenMs = await inbox.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
+        plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
         var entries = await inbox.QueryNetworkAsync(
             core => (core.View?.Models ?? []).Select(model => model.Entry)
                 .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
@@ -51,20 +56,57 @@ internal sealed class GitCommitCatalogueMatcher(
 
     /// <summary>
     /// Marks each matching catalogue entry that this node authored as having either the entire commit or only some of
-    /// its files. Returns the plan with its existing entry updated.
+    /// its files, and records the aliases. Returns the plan with its existing entry updated.
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCoverage.Selection, cancellation);
-        if (plan is not
-            {
-                IsPreserved: true,
-                Known: { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known
-            })
-            return plan;
-        var extent = plan.IsCompleteCommit ? CommitCoverage.Commit : CommitCoverage.Selection;
-        return plan with { Known = await RecordAsync(known, extent, cancellation) };
+        if (plan.IsPreserved && plan.Known is { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known)
+        {
+            var extent = plan.IsCompleteCommit ? CommitCoverage.Commit : CommitCoverage.Selection;
+            plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
+        }
+
+        await RecordMainAsync(plan, cancellation);
+        if (plan is not { Known: { } existing, Model.Aliases: { } seen }) return plan;
+        var (updated, note) = await _aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
+        return plan with { Known = updated, Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes };
     }
+
+    /// <summary>
+    /// Records the plan's aliases after its download, which another command may have started. If known,
+    /// <paramref name="added"/> is the resulting entry, which may have the same files under another commit.
+    /// </summary>
+    internal async Task RecordAliasesAsync(
+        HuggingFaceAddPlan plan, CancellationToken cancellation, Entry? added = null)
+    {
+        var entry = added ?? await FindAsync(plan, plan.Revision, cancellation);
+        if (plan.Model.Aliases is { } seen && entry?.Model == plan.Model.Name)
+            await _aliases.RecordSameFilesAsync(entry, plan.Model.Commit, seen, cancellation);
+    }
+
+    // An entry from an older version has no recorded branch, and would lose `main` to the commit being added.
+    private async Task RecordMainAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit)
+            || await FindAsync(plan, commit, cancellation) is not { } entry) return;
+        var seenMs = await inbox.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
+        await _aliases.RecordAsync(
+            entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
+    }
+
+    private Task<Entry?> FindAsync(HuggingFaceAddPlan plan, string revision, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(
+            core => ListEntries(core, plan)
+                .FirstOrDefault(entry => entry.Revision.StartsWith(revision, StringComparison.Ordinal)),
+            cancellation);
+
+    // What the hub says now must win over earlier records, even if their authors' clocks were ahead.
+    private static long GetSeenMs(SwarmCore core, HuggingFaceAddPlan plan) => ListEntries(core, plan)
+        .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(core.Now.UnixMs).Max();
+
+    private static IEnumerable<Entry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
+        (core.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
 
     private async Task<Entry> RecordAsync(Entry entry, CommitCoverage extent, CancellationToken cancellation)
     {
@@ -89,6 +131,7 @@ internal sealed class GitCommitCatalogueMatcher(
             && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
-            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes);
+            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes
+                && !SecretScanner.IsEssential(file.Path));
     }
 }

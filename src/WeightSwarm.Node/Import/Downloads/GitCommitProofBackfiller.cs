@@ -22,10 +22,10 @@ internal sealed class GitCommitProofBackfiller(
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
     /// <summary>
-    /// Builds the commit proof for the plan's existing catalogue entry, fetching from the plan's server. The access
-    /// token may be empty. Returns a note for the user, or an empty string.
+    /// Builds the commit proof for the plan's existing catalogue entry, fetching from the plan's server. Returns a
+    /// note for the user, or an empty string.
     /// </summary>
-    public async Task<string> AddAsync(HuggingFaceAddPlan plan, string token, CancellationToken cancellation)
+    public async Task<string> AddAsync(HuggingFaceAddPlan plan, HubAccess access, CancellationToken cancellation)
     {
         if (plan.Known is not { ProofHash: null } entry ||
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
@@ -39,7 +39,7 @@ internal sealed class GitCommitProofBackfiller(
         try
         {
             var proof = await _commits.FetchAsync(
-                plan.Choice.Hub, entry.Model, token, commit, [.. content.Manifest.Files.Select(file => file.Path)],
+                access, entry.Model, commit, [.. content.Manifest.Files.Select(file => file.Path)],
                 folder, _ => { }, cancellation);
             var stored = await Task.Run(
                 () => CommitProofCreationResult.VerifyAndStore(

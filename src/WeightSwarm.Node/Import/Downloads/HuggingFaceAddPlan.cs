@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
@@ -18,7 +19,7 @@ internal sealed record HuggingFaceAddPlan(
     HuggingFaceModelReference Choice, HuggingFaceModel Model, string Revision, string Licence,
     ImmutableArray<string> Notes)
 {
-    private const int MaxListed = 5;
+    private const int MaxListed = 5, MaxListedTags = 40;
 
     public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
 
@@ -47,17 +48,19 @@ internal sealed record HuggingFaceAddPlan(
         var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
         if (modelFiles.Length < model.Files.Length)
             notes.Add("left out, as for any folder: " + FormatNames(model.Files.Except(modelFiles)));
-        var wanted = request.Files.Count > 0 ? SelectByPatterns(request, modelFiles) : SelectByUrl(choice, modelFiles);
+        var wanted = SelectFiles(request, choice, modelFiles);
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
                 throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
             throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
-        var card = model.Licences.IsEmpty ? null : LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
+        var (listed, licenceProblem) = GetLicence(model);
         var given = AddModelPlan.ParseLicence(request.Licence);
-        if (given.Length > 0 && card?.Licence is { } other && !AddModelPlan.IsSameLicence(given, other))
-            notes.Add($"warning: Hugging Face says {other}, but --licence says {given}; the catalogue uses --licence");
+        if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
+            notes.Add($"warning: Hugging Face says {listed}, but --licence says {given}; the catalogue uses --licence");
+        if (given.Length == 0 && model.FileLicence is not null)
+            notes.Add($"the model card names no licence; the licence file is {listed}");
         if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
             notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)
@@ -65,21 +68,45 @@ internal sealed record HuggingFaceAddPlan(
                 "Hugging Face serves it only to those who accept its terms; once it is added, anyone can download it");
         if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
             notes.Add(
-                $"the URL selects {wanted.Length} of {modelFiles.Length} files; for all of them, add {model.Name}");
+                $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
+                $"{modelFiles.Length} files; for all of them, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
             : PartialCommitRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
-            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
-        { LicenceProblem = card?.Reason ?? "" };
+            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
+        { LicenceProblem = licenceProblem };
     }
 
-    private static ImmutableArray<HuggingFaceFile> SelectByUrl(
-        HuggingFaceModelReference choice, ImmutableArray<HuggingFaceFile> files)
+    private static (string Licence, string Problem) GetLicence(HuggingFaceModel model)
     {
-        var selected = files.RemoveAll(file => !ModelReference.Selects(choice.Path, file.Path));
-        return !selected.IsEmpty || choice.Path.Length == 0 ? selected : throw ControlException.Usage(
+        if (model.Licences.IsEmpty) return (model.FileLicence ?? "", "");
+        var card = LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
+        return (card.Licence ?? "", card.Reason);
+    }
+
+    private static ImmutableArray<HuggingFaceFile> SelectFiles(
+        HuggingFaceAddRequest request, HuggingFaceModelReference choice, ImmutableArray<HuggingFaceFile> files)
+    {
+        List<string> paths = [.. files.Select(file => file.Path)];
+        var selected = new HashSet<string>(StringComparer.Ordinal);
+        if (request.Files.Count > 0) selected.UnionWith(SelectByPatterns(request, files).Select(file => file.Path));
+        if (choice.Tag.Length > 0) selected.UnionWith(SelectByTag(choice, paths));
+        if (selected.Count == 0) selected.UnionWith(AccompanyingFiles.SelectPath(paths, choice.Path));
+        return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
+            : throw ControlException.Usage(
+                "no-such-file",
+                $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
+    }
+
+    private static ImmutableArray<string> SelectByTag(HuggingFaceModelReference choice, List<string> paths)
+    {
+        if (AccompanyingFiles.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
+        var tags = GgufQuantisationSelector.ListTags(paths);
+        throw ControlException.Usage(
             "no-such-file",
-            $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
+            $"{choice.Model} has no quantisation '{choice.Tag}'; " + (tags.IsEmpty
+                ? $"it has no GGUF files, so add {choice.Model}, or {choice.Model}@NAME for a branch or tag"
+                : $"it has {string.Join(", ", tags.Take(MaxListedTags))}"));
     }
 
     private static ImmutableArray<HuggingFaceFile> SelectByPatterns(

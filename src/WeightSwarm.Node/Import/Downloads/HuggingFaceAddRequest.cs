@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Runtime;
+
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A request to download a model from Hugging Face or a compatible server and add it to the network.</summary>
@@ -14,6 +16,9 @@ internal sealed record HuggingFaceAddRequest(
     string Model, string Revision, string Hub, string Endpoint, IReadOnlyCollection<string> Files, string Licence,
     int Copies, bool Force, string Token)
 {
+    /// <summary>The proxy variables of the command.</summary>
+    public ProxyVariables Proxy { get; init; } = ProxyVariables.None;
+
     /// <summary>Returns only the model name, because the default method would print the access token.</summary>
     public override string ToString() => Model;
 }

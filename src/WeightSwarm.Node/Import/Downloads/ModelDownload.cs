@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using System.Threading.Channels;
-using WeightSwarm.Core.Common.Policies;
+using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
@@ -11,22 +10,22 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Downloads the files of a model's commit from Hugging Face, several byte ranges in parallel, retrying on server
-/// errors. Verifies each file as soon as it is complete, and resumes an interrupted download.
+/// Downloads the files of a model's commit from a hub, several byte ranges in parallel, or each file in one piece if
+/// the hub ignores ranges. Verifies each file as soon as it is complete, and resumes an interrupted download from the
+/// log and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, ModelDownloadFolder folder, DownloadOriginFileUrls files, DownloadOriginThrottle server,
-    OriginRangeDownloader source, DownloadedRangeLog log,
-    DownloadVerifier check, Func<Timings> timings, Clock clock, DownloadJobProgress progress, Action checkCanContinue)
+    HuggingFaceModel model, ModelDownloadFolder folder, HubRangeFetcher source, DownloadedRangeLog log,
+    ConcurrentDictionary<(int File, int Range), long> partialRanges, DownloadVerifier check,
+    DownloadJobProgress progress, Action checkCanContinue)
 {
     private const long RangeBytes = 16 << 20;
-
-    // A rejection may be transient; this many in a row are treated as final.
-    private const int MaxRejections = 4, MaxHashFailures = 2;
+    private const int MaxHashFailures = 2;
 
     private readonly Channel<(int File, int Range)> _missing = Channel.CreateUnbounded<(int, int)>();
     private readonly Channel<int> _complete = Channel.CreateUnbounded<int>();
     private readonly int[] _rangesLeft = new int[model.Files.Length];
+    private readonly bool[] _isRangeIgnored = new bool[model.Files.Length];
     private readonly ConcurrentDictionary<int, int> _hashFailures = new();
     private long _written;
 
@@ -72,6 +71,13 @@ internal sealed class ModelDownload(
     private static ByteRange GetRange(int range, long bytes) =>
         new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);
 
+    /// <summary>Returns the end of a range that has not been written yet.</summary>
+    private ByteRange GetRemainder(int file, int range)
+    {
+        var all = GetRange(range, model.Files[file].Bytes);
+        return all with { First = all.First + partialRanges.GetValueOrDefault((file, range)) };
+    }
+
     /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
     private void StartFile(int file)
     {
@@ -80,6 +86,7 @@ internal sealed class ModelDownload(
         if (!File.Exists(path) || new FileInfo(path).Length != bytes)
         {
             log.Forget(file);
+            foreach (var range in partialRanges.Keys.Where(key => key.File == file)) partialRanges.Remove(range, out _);
             File.Delete(path);
             using var made = File.Create(path);
             made.SetLength(bytes);
@@ -88,7 +95,7 @@ internal sealed class ModelDownload(
         var missing = FileMetadata.Read(path) is { Links: > 1 } ? []
             : Enumerable.Range(0, CountRanges(bytes)).Where(range => !log.Contains(file, range)).ToList();
         _rangesLeft[file] = missing.Count;
-        progress.Add(bytes - missing.Sum(range => GetRange(range, bytes).Length), isFetched: false);
+        progress.Add(bytes - missing.Sum(range => GetRemainder(file, range).Length), isFetched: false);
         foreach (var range in missing) _missing.Writer.TryWrite((file, range));
         if (missing.Count == 0) _complete.Writer.TryWrite(file);
     }
@@ -98,56 +105,49 @@ internal sealed class ModelDownload(
         await foreach (var (file, range) in _missing.Reader.ReadAllAsync(cancellation))
         {
             checkCanContinue();
-            await FetchAsync(file, GetRange(range, model.Files[file].Bytes), cancellation);
+            using (var target = File.OpenHandle(
+                GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous))
+            {
+                ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) =>
+                    WriteAsync(file, target, bytes, offset, reservation, cancellation);
+
+                if (_isRangeIgnored[file]
+                    || !await source.FetchAsync(file, GetRemainder(file, range), Write, cancellation))
+                    _isRangeIgnored[file] = true;
+                if (Interlocked.Decrement(ref _rangesLeft[file]) > 0) continue;
+                // Only one task gets here, after all others have left the file.
+                if (_isRangeIgnored[file]) await source.FetchWholeAsync(file, Write, cancellation);
+            }
+            _complete.Writer.TryWrite(file);
+        }
+    }
+
+    /// <summary>Writes those of the bytes that are still missing, and logs each range that they complete.</summary>
+    private async ValueTask WriteAsync(
+        int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, SpaceReservation reservation,
+        CancellationToken cancellation)
+    {
+        var end = offset + bytes.Length;
+        for (var range = (int)(offset / RangeBytes); range * RangeBytes < end; range++)
+        {
+            var missing = GetRemainder(file, range);
+            var count = (int)(Math.Min(end, missing.Last + 1) - missing.First);
+            if (count <= 0 || log.Contains(file, range)) continue;
+            await RandomAccess.WriteAsync(
+                target, bytes.Slice((int)(missing.First - offset), count), missing.First, cancellation);
+            progress.Add(count, isFetched: true);
+            var written = Interlocked.Add(ref _written, count);
+            if (count < missing.Length)
+            {
+                partialRanges[(file, range)] = missing.First + count - range * RangeBytes;
+                continue;
+            }
+            await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
             log.Add(file, range);
-            reservation.ReportWritten(Interlocked.Add(ref _written, GetRange(range, model.Files[file].Bytes).Length));
-            if (Interlocked.Decrement(ref _rangesLeft[file]) == 0) _complete.Writer.TryWrite(file);
+            partialRanges.Remove((file, range), out _);
+            reservation.ReportWritten(written);
+            checkCanContinue();
         }
-    }
-
-    private async Task FetchAsync(int file, ByteRange range, CancellationToken cancellation)
-    {
-        using var target = File.OpenHandle(
-            GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous);
-        for (var rejections = 0; range.Length > 0;)
-        {
-            await WaitForBackoffAsync(cancellation);
-            var (received, error) =
-                await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
-            range = range with { First = range.First + received };
-            if (error is null)
-            {
-                server.Health.RecordSuccess(clock.Now.MonotonicMs);
-                continue;
-            }
-            progress.SetWaiting(error.Detail);
-            if (error.IsServerWide)
-            {
-                server.Health.RecordFailure(
-                    error, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
-                continue;
-            }
-            rejections = received > 0 ? 1 : rejections + 1;
-            if (rejections == MaxRejections) throw CreateRejectedError(model.Files[file].Path, error);
-            await Task.Delay(
-                TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
-                cancellation);
-        }
-        await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
-
-        async ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> bytes, long offset)
-        {
-            await RandomAccess.WriteAsync(target, bytes, offset, cancellation);
-            progress.Add(bytes.Length, isFetched: true);
-            return true;
-        }
-    }
-
-    /// <summary>Waits out the backoff that follows a busy or failed response from Hugging Face.</summary>
-    private async Task WaitForBackoffAsync(CancellationToken cancellation)
-    {
-        while (server.Health.GetRemainingBackoffMs(clock.Now.MonotonicMs) is var wait and > 0)
-            await Task.Delay(TimeSpan.FromMilliseconds(wait), clock.Time, cancellation);
     }
 
     /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
@@ -175,11 +175,4 @@ internal sealed class ModelDownload(
     }
 
     private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
-
-    private static ControlException CreateRejectedError(string path, DownloadOriginError error) => new(
-        error.Fault == DownloadOriginErrorKind.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        error.Fault == DownloadOriginErrorKind.Gone ? "gone" : "refused",
-        $"Hugging Face does not serve '{path}': {error.Detail}; the partial download is kept; run the same " +
-        "'add' " +
-        "to resume");
 }

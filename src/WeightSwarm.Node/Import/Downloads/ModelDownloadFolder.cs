@@ -35,14 +35,20 @@ internal sealed record ModelDownloadFolder(string Path)
         : Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
             .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
 
-    /// <summary>Creates or reuses the folder. Empties it if it was created for a different file list.</summary>
+    /// <summary>
+    /// Creates or reuses the folder. Empties it if it was created for other files. Another mirror may describe the same
+    /// files differently, so only their paths and sizes are compared; their content is verified later.
+    /// </summary>
     public void Prepare(HuggingFaceModel model)
     {
-        var list = JsonSerializer.SerializeToUtf8Bytes(model, DownloadJobJsonContext.Default.HuggingFaceModel);
-        var isStarted = Directory.Exists(Files) && File.Exists(ListPath);
-        if (isStarted && File.ReadAllBytes(ListPath).AsSpan().SequenceEqual(list)) return;
-        Delete();
+        var wanted = model.Files.ToLookup(file => (file.Path, file.Bytes));
+        if (Directory.Exists(Files) && ReadModel() is { Files: { IsDefault: false } started }
+            && started.Length == model.Files.Length && started.All(file => wanted.Contains((file.Path, file.Bytes))))
+            // The range log refers to files by their position.
+            model = model with { Files = [.. started.Select(file => wanted[(file.Path, file.Bytes)].First())] };
+        else Delete();
         Directory.CreateDirectory(Files);
+        var list = JsonSerializer.SerializeToUtf8Bytes(model, DownloadJobJsonContext.Default.HuggingFaceModel);
         AtomicFile.Write(ListPath, list, Mode0640, replace: true);
     }
 

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The persisted state of a download job. Never includes the Hugging Face access token.</summary>
+/// <summary>The persisted state of a download job. Never includes an access token or a password.</summary>
 /// <param name="Number">The number that users refer to it by, starting at 1.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
@@ -31,6 +31,15 @@ internal sealed record StoredDownloadJob(
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
+    /// <summary>The proxy variables of the command, without credentials; null if it had none.</summary>
+    public ProxyVariables? Proxy { get; init; }
+
+    /// <summary>
+    /// The command's arguments if this job only looks the model up; null for a download. A lookup has no donation or
+    /// size, and its model and revision are those that the user wrote.
+    /// </summary>
+    public StoredHubLookup? Lookup { get; init; }
+
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
 
@@ -44,7 +53,18 @@ internal sealed record StoredDownloadJob(
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
         ModelDownloadFolder.For(donation, ParseName(), Key);
 
-    /// <summary>Whether two jobs download the same thing.</summary>
+    /// <summary>Whether two jobs download the same thing, from whichever hub.</summary>
     public bool IsSame(StoredDownloadJob other) =>
-        Model == other.Model && IsTorrent == other.IsTorrent && Key == other.Key;
+        Lookup is null && other.Lookup is null && Model == other.Model && IsTorrent == other.IsTorrent
+            && Key == other.Key;
+
+    /// <summary>Returns a copy with the hub and proxy, omitting the secrets.</summary>
+    public StoredDownloadJob WithAccess(HubAccess access) => this with
+    {
+        Hub = access.Hub,
+        Proxy = access.Proxy == ProxyVariables.None ? null : access.Proxy.WithoutCredentials(),
+    };
+
+    /// <summary>Returns the stored hub and proxy.</summary>
+    public HubAccess RestoreAccess() => new(Hub, Token: "", Proxy ?? ProxyVariables.None) { IsRestored = true };
 }

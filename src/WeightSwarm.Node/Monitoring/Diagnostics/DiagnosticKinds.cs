@@ -162,6 +162,10 @@ public static class DiagnosticKinds
             "the URL that a model came from returns wrong data or no data",
             "no action needed: the model is downloaded from peers instead")
         { IsWarning = true },
+        OriginChanged = new("origin-changed", Note,
+            "a model has changed at its origin",
+            "a model is gone, gated, renamed or different at the place that it came from",
+            "no action needed: the network makes extra copies; `weightswarm health` shows the change"),
         ModelIncomplete = new("model-incomplete", Attention,
             "one of your models is missing files",
             "a model that you added from a folder is missing files, so its copies are unusable",

@@ -31,6 +31,24 @@ internal sealed class ModelDiagnostics(
         reach ??= new HolderReachability(view, new NodeConnectivity(view, [], []));
         if (CheckAtRisk(view, now, reach, isFounder, portAdvice) is { } risk) yield return risk;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
+        if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
+    }
+
+    /// <summary>Reports the models that changed at their origin: those held here, or all for the founder.</summary>
+    private static Diagnostic? CheckOrigins(SwarmView view, bool isFounder)
+    {
+        var changed = view.Models
+            .Where(m => m.Origin.HasChanged && (isFounder || m.Holders.Any(holder => holder.Node == view.Self)))
+            .OrderByDescending(m => m.Origin.Verdict!.SinceMs).ToList();
+        if (changed.Count == 0) return null;
+        List<string> names = [.. changed.Select(m => m.Entry.Model).Distinct()];
+        var others = names.Count > 1 ? $"; also changed at the origin: {SentenceFormatter.JoinFirst(names[1..])}" : "";
+        return new Diagnostic(
+            DiagnosticKinds.OriginChanged, "", $"{names[0]} {OriginChangeText.Format(changed[0], view.Policy)}{others}",
+            "The network makes extra copies; `weightswarm health` shows the details")
+        {
+            Items = names,
+        };
     }
 
     private static Diagnostic? CheckAtRisk(

@@ -16,11 +16,11 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
 
     /// <summary>
     /// Returns the distinct alerts that need the owner's attention, most severe first. Informational diagnostics are
-    /// omitted.
+    /// omitted unless they list items.
     /// </summary>
     public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [
-        .. diagnostics.Where(diagnostic => diagnostic.Kind.Severity > Severity.Note)
+        .. diagnostics.Where(diagnostic => diagnostic.Kind.Severity > Severity.Note || diagnostic.Items.Count > 0)
             .SelectMany(diagnostic => diagnostic.Items.Count == 0
                 ? [new Alert(diagnostic, diagnostic.About)]
                 : diagnostic.Items.Select(item => new Alert(diagnostic, item)))

@@ -8,11 +8,12 @@ internal static class MailSender
 {
     private const string Host = "127.0.0.1";
 
+    /// <summary>Submits one message. A null sender stands for weightswarm@ and the host name.</summary>
     public static async Task<NotificationDeliveryResult> SendAsync(
-        string to, Notification notice, int port, CancellationToken cancellation)
+        string? sender, string to, Notification notice, int port, CancellationToken cancellation)
     {
         var server = $"this machine's mail server ({Host}:{port})";
-        var from = MailAddress.TryCreate($"weightswarm@{Environment.MachineName}", out var own)
+        var from = MailAddress.TryCreate(sender ?? $"weightswarm@{Environment.MachineName}", out var own)
             ? own : new MailAddress("weightswarm@localhost");
         using var message = new MailMessage(from, new MailAddress(to))
         {
@@ -34,7 +35,8 @@ internal static class MailSender
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
             return new NotificationDeliveryResult(false, isAbsent
                 ? $"no response from {server}: install one, such as Postfix, or use a webhook"
-                : $"{server} rejected it: {e.Message.TrimEnd('.')}");
+                : $"{server} rejected it: {e.Message.TrimEnd('.')}; the sender was {from}, which notify.mail-from " +
+                    "changes");
         }
     }
 }

@@ -1,36 +1,53 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Serialises a notification for webhooks. Chat tools display its <c>text</c> field.</summary>
+/// <summary>Serialises a notification for webhooks. Chat tools show <c>text</c>, and Gotify <c>message</c>.</summary>
 internal static partial class NotificationJson
 {
+    // ntfy's limit for a message, and in some versions for the JSON that a template reads.
+    private const int MaxBytes = 4096;
+    private const string Shortened = "… `weightswarm doctor` shows the rest.";
+
     // Relaxed escaping keeps the JSON readable; it is never embedded in HTML.
     private static readonly JsonWriterOptions _options =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Returns one JSON object in UTF-8, with the node's id and the time given in Unix milliseconds.</summary>
-    public static byte[] Serialize(Notification notice, string node, long nowMs)
+    /// <summary>
+    /// Returns one JSON object in UTF-8, with the node's id and the time given in Unix milliseconds. No text exceeds
+    /// 4,096 bytes. With <paramref name="isSmall"/> neither does the object, which may then lose its lists.
+    /// </summary>
+    public static byte[] Serialize(Notification notice, string node, long nowMs, bool isSmall = false)
+    {
+        var json = Serialize(notice, notice.Changes, node, nowMs, MaxBytes);
+        for (var limit = MaxBytes; isSmall && json.Length > MaxBytes; limit = limit * 7 / 8)
+            json = Serialize(notice, new AlertChanges([], [], 0), node, nowMs, limit);
+        return json;
+    }
+
+    private static byte[] Serialize(Notification notice, AlertChanges lists, string node, long nowMs, int maxTextBytes)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, _options))
         {
             json.WriteStartObject();
             json.WriteString("schema", "weightswarm.notice/1");
-            json.WriteString("text", StripMentions(notice.Text));
-            json.WriteString("title", notice.Title);
+            json.WriteString("text", Shorten(StripMentions(notice.Text), maxTextBytes));
+            json.WriteString("title", Shorten(notice.Title, maxTextBytes));
+            json.WriteString("message", Shorten(StripMentions(notice.Body), maxTextBytes));
             json.WriteString("gravity", notice.Severity.Length == 0 ? null : notice.Severity);
             json.WriteString("node_id", node);
             WriteTime(json, "at", nowMs);
             json.WriteStartArray("troubles");
-            foreach (var diagnostic in notice.Changes.Raised.Select(alert => alert.Diagnostic).Distinct())
+            foreach (var diagnostic in lists.Raised.Select(alert => alert.Diagnostic).Distinct())
                 Write(json, diagnostic);
             json.WriteEndArray();
             json.WriteStartArray("over");
-            foreach (var diagnostic in notice.Changes.Resolved)
+            foreach (var diagnostic in lists.Resolved)
             {
                 json.WriteStartObject();
                 json.WriteString("name", diagnostic.Name);
@@ -60,6 +77,15 @@ internal static partial class NotificationJson
     private static void WriteTime(Utf8JsonWriter json, string name, long unixMs) => json.WriteString(
         name, DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
             .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
+
+    /// <summary>Limits a text to a number of UTF-8 bytes, without splitting a character.</summary>
+    private static string Shorten(string text, int maxBytes)
+    {
+        if (Encoding.UTF8.GetByteCount(text) <= maxBytes) return text;
+        var room = new byte[Math.Max(0, maxBytes - Encoding.UTF8.GetByteCount(Shortened))];
+        _ = Utf8.FromUtf16(text, room, out var kept, out _);
+        return text[..kept] + Shortened;
+    }
 
     /// <summary>Defuses chat links and mentions, so that an untrusted name cannot notify a whole team.</summary>
     private static string StripMentions(string text) =>

@@ -33,10 +33,12 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
                 NotificationChannel.Command =>
                     await NotificationCommandRunner.RunAsync(receiver.Address, notice, cancellation.Token),
                 NotificationChannel.Webhook => await _webhooks.CallAsync(
-                    receiver.Address, NotificationJson.Serialize(notice, $"{key.Id}", clock.Now.UnixMs),
+                    receiver.Address,
+                    NotificationJson.Serialize(notice, $"{key.Id}", clock.Now.UnixMs, IsNtfy(receiver.Address)),
                     cancellation.Token),
                 _ => await MailSender.SendAsync(
-                    receiver.Address, notice, settings.AtStartup.Get<int>(SettingTable.SmtpPort), cancellation.Token),
+                    settings.Latest.GetAll<string>(SettingTable.MailFrom).FirstOrDefault(), receiver.Address, notice,
+                    settings.AtStartup.Get<int>(SettingTable.SmtpPort), cancellation.Token),
             };
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
@@ -52,4 +54,9 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
     }
 
     public void Dispose() => _webhooks.Dispose();
+
+    /// <summary>Recognises an ntfy server by its host name, or by the parameter that turns on its templates.</summary>
+    internal static bool IsNtfy(string address) => new Uri(address) is var url
+        && (url.Host.Contains("ntfy", StringComparison.Ordinal)
+            || url.Query.Split('?', '&').Any(pair => pair.Split('=')[0] is "tpl" or "template" or "x-template"));
 }

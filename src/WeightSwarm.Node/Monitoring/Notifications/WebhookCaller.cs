@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
 /// Posts notifications as JSON. Uses no cookies, proxy or redirects, so a message goes only to the address that the
-/// owner specified.
+/// owner specified. A user and password in the address are sent as Basic authentication.
 /// </summary>
 internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
 {
@@ -36,6 +36,12 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new ByteArrayContent(json) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json", "utf-8");
         request.Headers.TryAddWithoutValidation("User-Agent", $"WeightSwarm/{DaemonVersion.Text}");
+        if (request.RequestUri!.UserInfo is { Length: > 0 } user)
+        {
+            var credentials = Uri.UnescapeDataString(user.Contains(':', StringComparison.Ordinal) ? user : $"{user}:");
+            request.Headers.Authorization =
+                new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials)));
+        }
         try
         {
             using var response = await _http.SendAsync(request, cancellation);

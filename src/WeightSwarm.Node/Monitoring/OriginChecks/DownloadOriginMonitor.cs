@@ -45,7 +45,7 @@ internal sealed partial class DownloadOriginMonitor(
         if (_schedule.TakeNextTask(view, clock.Now) is not { } task) return;
         var (entry, finding) = (task.Model.Entry, task.Own);
         if (task.IsCheck && !gate.IsPaused && held.GetContent(entry.ModelId) is { } content
-            && await ProbeAsync(task.Place, content, view.Policy.Timings, stopping) is { } result)
+            && await ProbeAsync(task, content, view.Policy.Timings, stopping) is { } result)
             finding = _schedule.OnChecked(task, result.State, result.Detail, view.Policy.Timings, clock.Now);
         if (finding is null) return;
         if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
@@ -55,15 +55,16 @@ internal sealed partial class DownloadOriginMonitor(
 
     /// <summary>Checks an origin; null if this node lacks the hashes to judge its reply.</summary>
     private async Task<OriginProbeResult?> ProbeAsync(
-        DownloadOriginLocation place, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
+        OriginCheckTask task, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
     {
+        var place = task.Place;
         using var deadline = new CancellationTokenSource(
             TimeSpan.FromMilliseconds(MaxPeriodsPerProbe * timings.PlanMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);
         try
         {
             if (place.Hub is null) return await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);
-            var result = await hubs.ProbeAsync(place.Hub, content, linked.Token);
+            var result = await hubs.ProbeAsync(place.Hub, task.Model, content, linked.Token);
             if (result.State is not (DownloadOriginState.Gone or DownloadOriginState.Unreachable)) return result;
             // A mirror may serve a hub's file paths without its API.
             var file = await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Node.Import.Add;
@@ -13,20 +14,32 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
 {
     /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
     public async Task<OriginProbeResult> ProbeAsync(
-        HuggingFaceRevisionLocation place, ValidatedModelMetadata content, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, ModelReplicationSnapshot model, ValidatedModelMetadata content,
+        CancellationToken cancellation)
     {
+        var entry = model.Entry;
         try
         {
-            var current = await ReadAsync(place, revision: "", cancellation);
+            var current = await ReadBranchAsync(place, entry, cancellation);
+            if (current.IsGated && WasPublic(model)) return JudgeGated(model);
             var preserved = current.Commit == place.Revision
-                ? current : await ReadPreservedCommitAsync(place, cancellation);
-            return Compare(place.Model, content.Entry.Licence, content.Manifest.Files, preserved, current);
+                ? current : await TryReadAsync(place, place.Revision, cancellation);
+            var result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, current);
+            // The entry does not say which branch it came from, so any that still has the commit will do.
+            if (result.State is DownloadOriginState.Replaced or DownloadOriginState.LicenceChanged
+                && entry.Aliases.Refs.IsEmpty && preserved is not null
+                && await IsNamedAsync(place, preserved, cancellation))
+                result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, preserved);
+            return current.IsGated && result.State == DownloadOriginState.There ? JudgeGated(model) : result;
+        }
+        catch (ControlException e) when (e.Code == "gated")
+        {
+            return JudgeGated(model);
         }
         catch (ControlException e)
         {
             return new OriginProbeResult(e.Code switch
             {
-                "gated" => DownloadOriginState.Gated,
                 "disabled" => DownloadOriginState.Disabled,
                 "gone" or "no-such-model" or "private" => DownloadOriginState.Gone,
                 "address-refused" => DownloadOriginState.Unknown,
@@ -36,8 +49,8 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
     }
 
     /// <summary>
-    /// Compares the catalogued model, under its original name, with the current main branch of its Hugging Face
-    /// repository. <paramref name="preserved"/> is the preserved commit, or null if Hugging Face no longer has it.
+    /// Compares the catalogued model, under its original name, with the current head of its branch on Hugging
+    /// Face. <paramref name="preserved"/> is the preserved commit, or null if Hugging Face no longer has it.
     /// </summary>
     internal static OriginProbeResult Compare(
         string name, string licence, IEnumerable<ManifestFile> files, HuggingFaceModel? preserved,
@@ -49,8 +62,8 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
         {
             var hubFile = byPath[file.Path].FirstOrDefault();
             if (hubFile is null && preserved is null) return new OriginProbeResult(DownloadOriginState.Gone);
-            // For files stored directly in git, the hub reports a size but no SHA-256.
-            if (hubFile is not { Sha256.Length: 0 } || hubFile.Bytes != file.Bytes)
+            // The hub reports only the size of a file stored directly in git, and masks the hashes of a gated model.
+            if (hubFile is null || hubFile.Bytes != file.Bytes || Hash256.TryParseHex(hubFile.Sha256, out _))
                 return new OriginProbeResult(DownloadOriginState.Replaced, file.Path);
         }
         // Prefer the hub's licence at the preserved commit, since a curator may have corrected the card's.
@@ -61,6 +74,22 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
             ? new OriginProbeResult(DownloadOriginState.There)
             : new OriginProbeResult(DownloadOriginState.Moved, current.Name);
     }
+
+    /// <summary>Judges a model that is gated now: this is a change only if it is known to have been public.</summary>
+    private static OriginProbeResult JudgeGated(ModelReplicationSnapshot model) => !WasPublic(model)
+        ? new(DownloadOriginState.There, DownloadOriginCheckResult.AlwaysGated)
+        : new(DownloadOriginState.Gated, model.Entry.Origin.Length > 0 ? "" : DownloadOriginCheckResult.WasPublic);
+
+    // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
+    private static bool WasPublic(ModelReplicationSnapshot model) =>
+        model.Entry is { Origin.Length: > 0, Extent: CommitCoverage.Commit or CommitCoverage.Selection }
+        || model.Origin.Watchers.Any(watcher => watcher.Finding switch
+        {
+            { State: DownloadOriginState.There, Detail: var detail } => detail != DownloadOriginCheckResult.AlwaysGated,
+            { State: DownloadOriginState.Gated, Detail: var detail } =>
+                model.Entry.Origin.Length > 0 || detail == DownloadOriginCheckResult.WasPublic,
+            _ => false,
+        });
 
     /// <summary>
     /// Returns the weight files, largest first. Cards, configuration and tokenizers change often and are a hundred
@@ -75,12 +104,29 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
     private static string GetLicence(HuggingFaceModel model) => model.Licences.IsEmpty ? ""
         : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
 
-    private async Task<HuggingFaceModel?> ReadPreservedCommitAsync(
-        HuggingFaceRevisionLocation place, CancellationToken cancellation)
+    /// <summary>Reads the branch, tag or old commit that the model was added from, or main if that is gone.</summary>
+    private async Task<HuggingFaceModel> ReadBranchAsync(
+        HuggingFaceRevisionLocation place, Entry entry, CancellationToken cancellation)
+    {
+        var names = entry.IsOldCommit || !ModelName.IsCommit(place.Revision)
+            ? [place.Revision] : entry.Aliases.Refs.Select(one => one.Name);
+        foreach (var name in names.TakeWhile(name => name != GitRef.Main))
+            if (await TryReadAsync(place, name, cancellation) is { } branch)
+                return branch;
+        return await ReadAsync(place, "", reader => reader.ReadCommitAsync(cancellation));
+    }
+
+    private async Task<bool> IsNamedAsync(
+        HuggingFaceRevisionLocation place, HuggingFaceModel model, CancellationToken cancellation) =>
+        (await ReadAsync(place, "", reader => reader.ReadRefsAsync(model.Name, cancellation)))
+        .Any(one => one.Commit == model.Commit);
+
+    private async Task<HuggingFaceModel?> TryReadAsync(
+        HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
     {
         try
         {
-            return await ReadAsync(place, place.Revision, cancellation);
+            return await ReadAsync(place, revision, reader => reader.ReadCommitAsync(cancellation));
         }
         catch (ControlException e) when (e.Code == "no-such-revision")
         {
@@ -88,12 +134,13 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
         }
     }
 
-    private async Task<HuggingFaceModel> ReadAsync(
-        HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
+    private async Task<T> ReadAsync<T>(
+        HuggingFaceRevisionLocation place, string revision, Func<HuggingFaceModelReader, Task<T>> read)
     {
         var target = new HuggingFaceModelReference(new HuggingFaceServer(place.Root), place.Model, revision);
         using var client = new HuggingFaceClient(
             target, token: "", origins.Rule, origins.Connector, () => origins.Timings, clock);
-        return await new HuggingFaceModelReader(client, target, hasToken: false).ReadAsync(cancellation);
+        // The description and file list of a gated model are public, so read them as a user with a token would.
+        return await read(new HuggingFaceModelReader(client, target, hasToken: true));
     }
 }

@@ -115,6 +115,7 @@ internal sealed class NetworkMembershipService(
         [
             new CoreInput.DescriptionChanged(BuildDescription()),
             new CoreInput.FolderSearchChanged(IsPending: true),
+            new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
             new CoreInput.AuditsRestored(store.Audits.Load()),

@@ -10,12 +10,12 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>
 /// HTTP client for the model API of Hugging Face or a compatible server. Retries when the server is busy or failing,
 /// honouring Retry-After, and throws with the reason when it rejects a request. The access token is sent only to that
-/// server, never to a redirect target on another one.
+/// server, never to a redirect target on another one. If the server rejects the token, the client continues without it.
 /// </summary>
 internal sealed class HuggingFaceClient : IDisposable
 {
     private const int MaxBytes = 64 << 20;
-    private const long MaxWaitMs = 60_000;
+    private const long MaxWaitMs = 60_000, RateLimitWindowMs = 5 * 60_000;
 
     private readonly OriginHttpClient _http;
     private readonly HuggingFaceModelReference _target;
@@ -25,13 +25,14 @@ internal sealed class HuggingFaceClient : IDisposable
 
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<Timings> timings, Clock clock)
-        : this(target, token, GetAddressRule(target.Hub, options), new BoundConnector(options), timings, clock)
     {
+        (_target, _token, _timings, _clock) = (target, token, timings, clock);
+        _http = CreateHttpClient(target.Hub, options);
     }
 
     /// <summary>
     /// Creates a client for a server that the node's owner did not choose, restricted to the IP addresses that
-    /// <paramref name="rule"/> allows.
+    /// <paramref name="rule"/> allows. It uses no proxy.
     /// </summary>
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, OriginAddressPolicy rule, BoundConnector connector,
@@ -45,82 +46,129 @@ internal sealed class HuggingFaceClient : IDisposable
     public int MaxAttempts { get; init; } = 5;
 
     /// <summary>
-    /// Creates the HTTP client for a model server and its redirect targets. A server chosen by the node's owner may be
-    /// at any address the daemon can use; Hugging Face is restricted to public addresses.
+    /// Waits out a rate limit of the given length; the request is then repeated, without counting as an attempt. If
+    /// null, a rate limit is treated like any other failure.
     /// </summary>
-    public static OriginHttpClient CreateHttpClient(HuggingFaceServer hub, DaemonOptions options)
-    {
-        var rule = GetAddressRule(hub, options);
-        return new OriginHttpClient(() => rule, new BoundConnector(options));
-    }
+    public Func<TimeSpan, CancellationToken, Task>? WaitForRateLimit { get; init; }
 
-    /// <summary>Resolves a model server's host to its allowed addresses, for callers that connect directly.</summary>
-    /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
-    /// <exception cref="SocketException">The host name does not resolve.</exception>
-    public static Task<IPAddress[]> ResolveAddressesAsync(
-        HuggingFaceServer hub, DaemonOptions options, CancellationToken cancellation) =>
-        OriginHttpClient.ResolveAllowedAsync(
-            hub.Root.DnsSafeHost, GetAddressRule(hub, options), new BoundConnector(options), cancellation);
+    /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
+    public bool IsTokenRejected { get; private set; }
 
-    private static OriginAddressPolicy GetAddressRule(HuggingFaceServer hub, DaemonOptions options)
+    /// <summary>Creates the HTTP client for a model server that the owner chose, and its redirect targets.</summary>
+    public static OriginHttpClient CreateHttpClient(HuggingFaceServer hub, DaemonOptions options) =>
+        new(CreateRouter(hub, options));
+
+    /// <summary>
+    /// Creates the router for a model server that the owner chose, which uses the owner's proxy. Hugging Face is
+    /// restricted to public addresses; another server may be at any address that the daemon can use.
+    /// </summary>
+    public static OriginRouter CreateRouter(HuggingFaceServer hub, DaemonOptions options)
     {
         var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != HuggingFaceServer.Public);
-        return new OriginAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub);
+        var rule = new OriginAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub)
+        {
+            VpnPlaceholders = allowsRemote,
+        };
+        return new OriginRouter(() => rule, new BoundConnector(options), options.Proxies);
     }
 
     /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
     /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
-    public Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) =>
-        RequestAsync(url, HuggingFaceJsonParser.Parse, cancellation);
+    public Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) => RequestAsync(
+        url,
+        async (response, ended) =>
+            (HuggingFaceJsonParser.Parse(await ReadAsync(response, ended)), GetNextPageUrl(response, url)),
+        cancellation);
 
-    public async Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
-        (await RequestAsync(url, body => body, cancellation)).Answer;
+    public Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
+        RequestAsync(url, ReadAsync, cancellation);
 
-    private async Task<(T Answer, Uri? Next)> RequestAsync<T>(
-        Uri url, Func<ReadOnlyMemory<byte>, T> read, CancellationToken cancellation)
+    /// <summary>Checks that the hub serves a file, without reading it.</summary>
+    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
+    public Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
+        RequestAsync(url, (_, _) => Task.FromResult(true), cancellation);
+
+    private async Task<T> RequestAsync<T>(
+        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
-        for (var attempt = 0; ; attempt++)
+        for (var (failures, rateLimits) = (0, 0); ;)
         {
-            var diagnostic = new DownloadOriginError(DownloadOriginErrorKind.Stalled, "the server is not responding");
-            try
+            var (answer, error) = await TryRequestAsync(url, read, cancellation);
+            if (error is null) return answer!;
+            if (WaitForRateLimit is not null
+                && (error.Fault == DownloadOriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
             {
-                using var timeout = new CancellationTokenSource(
-                    TimeSpan.FromMilliseconds(_timings().OriginStallMs), _clock.Time);
-                using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-                using var response = await GetWithRedirectsAsync(url, linked.Token);
-                if (HuggingFaceErrors.FromResponse(response, _target, _token.Length > 0) is { } error) throw error;
-                if (response.IsSuccessStatusCode)
-                    return (read(await ReadAsync(response, linked.Token)), GetNextPageUrl(response, url));
-                diagnostic = HttpRangeResponseValidator.ClassifyStatus(response, _clock.Time.GetUtcNow());
+                var waitMs = OriginCircuitBreaker.ComputeBackoffMs(
+                    error, rateLimits++, _timings() with { MaxOriginRetryMs = RateLimitWindowMs });
+                await WaitForRateLimit(TimeSpan.FromMilliseconds(waitMs), cancellation);
+                continue;
             }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-            {
-                // Timed out.
-            }
-            catch (OriginAddressException e)
-            {
-                throw new ControlException(ControlExit.Refused, "address-refused", e.Message);
-            }
-            catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
-            {
-                diagnostic = new DownloadOriginError(DownloadOriginErrorKind.Failing, e.Message);
-            }
-            var wait = OriginCircuitBreaker.ComputeBackoffMs(diagnostic, attempt, _timings()) +
+            var backoffMs = OriginCircuitBreaker.ComputeBackoffMs(error, failures++, _timings()) +
                 RandomNumberGenerator.GetInt32(100);
-            if (attempt + 1 >= MaxAttempts || wait > MaxWaitMs) throw Unreachable(diagnostic);
-            await Task.Delay(TimeSpan.FromMilliseconds(wait), _clock.Time, cancellation);
+            if (failures >= MaxAttempts || backoffMs > MaxWaitMs) throw Unreachable(Describe(error, url));
+            await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), _clock.Time, cancellation);
+        }
+    }
+
+    /// <summary>Makes one attempt. Returns an error if a retry may succeed, and throws otherwise.</summary>
+    private async Task<(T? Answer, DownloadOriginError? Error)> TryRequestAsync<T>(
+        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(
+                TimeSpan.FromMilliseconds(_timings().OriginStallMs), _clock.Time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+            var (received, isAnonymous) = await GetWithRedirectsAsync(url, linked.Token);
+            using var response = received;
+            if (HuggingFaceErrors.FromResponse(response, _target, _token.Length > 0, isAnonymous) is { } error)
+                throw error;
+            return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)
+                : (default, HttpRangeResponseValidator.ClassifyStatus(response, _clock.Time.GetUtcNow()));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (default, new DownloadOriginError(DownloadOriginErrorKind.Stalled, "the server is not responding"));
+        }
+        catch (OriginAddressException e)
+        {
+            throw new ControlException(ControlExit.Refused, "address-refused", e.Message);
+        }
+        catch (ConnectionSetupException e)
+        {
+            throw Unreachable(e.Message);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
+        {
+            return (default, new DownloadOriginError(DownloadOriginErrorKind.Failing, e.Message)
+            {
+                IsConnectFailure = e.GetBaseException() is SocketException,
+            });
         }
     }
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<HttpResponseMessage> GetWithRedirectsAsync(Uri url, CancellationToken cancellation)
+    /// <summary>Returns the final response, and whether it is anonymous because the token was rejected.</summary>
+    private async Task<(HttpResponseMessage Response, bool IsAnonymous)> GetWithRedirectsAsync(
+        Uri url, CancellationToken cancellation)
     {
+        var isAnonymous = IsTokenRejected;
         for (var hops = 0; ; hops++)
         {
-            var token = url.GetLeftPart(UriPartial.Authority) == _target.Hub.Server ? _token : "";
+            var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == _target.Hub.Server ? _token : "";
             var response = await _http.GetAsync(url, range: null, token, cancellation);
-            if (HttpRedirectPolicy.GetLocation(response) is not { } location) return response;
+            if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
+            {
+                response.Dispose();
+                (response, isAnonymous) = (await _http.GetAsync(url, range: null, token: "", cancellation), true);
+            }
+            if (HttpRedirectPolicy.GetLocation(response) is not { } location)
+            {
+                // Some hubs return 401 for anything that does not exist, so only a success proves the token wrong.
+                if (isAnonymous && response.IsSuccessStatusCode) IsTokenRejected = true;
+                return (response, isAnonymous);
+            }
             response.Dispose();
             var next = HttpRedirectPolicy.GetTarget(url, location, out var fault);
             if (next is null || hops == HttpRedirectPolicy.MaxHops)
@@ -144,7 +192,7 @@ internal sealed class HuggingFaceClient : IDisposable
         return content.ToArray();
     }
 
-    /// <summary>Reads the next page's URL from the Link header (RFC 8288). It must be on the same server.</summary>
+    /// <summary>Reads the next page's URL from the Link header (RFC 8288). It is always on the same server.</summary>
     internal static Uri? GetNextPageUrl(HttpResponseMessage response, Uri url)
     {
         if (!response.Headers.TryGetValues("Link", out var links)) return null;
@@ -153,18 +201,32 @@ internal sealed class HuggingFaceClient : IDisposable
             var open = link.IndexOf('<', StringComparison.Ordinal);
             var close = link.IndexOf('>', StringComparison.Ordinal);
             if (open < 0 || close < open || !link[close..].Contains("rel=\"next\"", StringComparison.Ordinal)) continue;
-            if (HttpRedirectPolicy.Resolve(url, link[(open + 1)..close]) is { } next &&
-                next.GetLeftPart(UriPartial.Authority) == url.GetLeftPart(UriPartial.Authority)) return next;
-            throw new JsonException("the next page of the list is on another server");
+            var next = HttpRedirectPolicy.Resolve(url, link[(open + 1)..close])
+                ?? throw new JsonException("the link to the next page of the list is invalid");
+            var isSameServer = next.GetLeftPart(UriPartial.Authority) == url.GetLeftPart(UriPartial.Authority);
+            if (isSameServer && !url.AbsolutePath.EndsWith(next.AbsolutePath, StringComparison.Ordinal)) return next;
+            // A mirror may pass on its upstream's link, with another host or without the mirror's path prefix. The
+            // query alone selects the page.
+            return next.Query.Length > 0 && HttpRedirectPolicy.Resolve(url, next.Query) is { } own ? own
+                : throw new JsonException("the link to the next page of the list selects no page");
         }
         return null;
     }
 
-    private ControlException Unreachable(DownloadOriginError diagnostic) => new(
-        ControlExit.Incomplete, "hub-unreachable",
-        $"could not get {_target.Model} from {_target.Hub}: {diagnostic.Detail}"
-            + (diagnostic.RetryAfterMs > 0
-                ? $", and the server asks clients to wait {(diagnostic.RetryAfterMs + 999) / 1000} s"
-                : "")
-            + "; try again later");
+    /// <summary>Describes the last failure of a request, with a remedy.</summary>
+    private string Describe(DownloadOriginError error, Uri url)
+    {
+        if (error.RetryAfterMs > 0)
+            return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
+                "again later";
+        if (url.IsLoopback || !error.IsConnectFailure && error.Fault != DownloadOriginErrorKind.Stalled)
+            return $"{error.Detail}; try again later";
+        return _http.Router.SelectProxy(url) is { } proxy
+            ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
+            : $"{error.Detail}; try again later, or set {url.Scheme.ToUpperInvariant()}_PROXY if this network " +
+                "requires a proxy";
+    }
+
+    private ControlException Unreachable(string reason) => new(
+        ControlExit.Incomplete, "hub-unreachable", $"could not get {_target.Model} from {_target.Hub}: {reason}");
 }

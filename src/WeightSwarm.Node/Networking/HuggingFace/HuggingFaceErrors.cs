@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -6,14 +7,17 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>Maps Hugging Face error responses to user-facing errors, based on the status and error headers.</summary>
 internal static class HuggingFaceErrors
 {
+    private const string RenewToken = "renew the token with `hf auth login` or in HF_TOKEN";
+
     /// <summary>Converts a rejection response to a user-facing error with a remedy; null for other responses.</summary>
     public static ControlException? FromResponse(
-        HttpResponseMessage response, HuggingFaceModelReference target, bool hasToken)
+        HttpResponseMessage response, HuggingFaceModelReference target, bool hasToken, bool isTokenRejected = false)
     {
+        if (HttpRangeResponseValidator.IsGated(response))
+            return isTokenRejected ? GatedWithRejectedToken(target) : Gated(target, hasToken);
         var (code, message) = (GetHeader(response, "X-Error-Code"), GetHeader(response, "X-Error-Message"));
         return response.StatusCode switch
         {
-            HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden when code == "GatedRepo" => Gated(target, hasToken),
             HttpStatusCode.Forbidden when message.Contains("disabled", StringComparison.OrdinalIgnoreCase) =>
                 Disabled(target),
             HttpStatusCode.NotFound when code == "RevisionNotFound" => new ControlException(
@@ -21,6 +25,10 @@ internal static class HuggingFaceErrors
                 $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"),
             HttpStatusCode.Gone => new ControlException(
                 ControlExit.NotFound, "gone", $"{target.Model} was removed from {target.Hub}"),
+            HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new ControlException(
+                ControlExit.NotFound, "no-such-model",
+                $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
+                $"without one: check the name, and {RenewToken}"),
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new ControlException(
                 ControlExit.NotFound, "no-such-model",
@@ -43,6 +51,17 @@ internal static class HuggingFaceErrors
                 : ", set HF_TOKEN to a token for that site, specify the site with --hub " +
                     $"{ShellQuoting.Quote(target.Hub.ToString())}")
             + ", and add it again");
+
+    /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
+    public static ControlException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
+        ControlExit.Refused, "gated",
+        $"{target.Model} is a gated model, and {target.Hub} rejected your token, which may have expired: " +
+        $"{RenewToken}, accept the model's terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
+
+    /// <summary>The note for a public model that was read anonymously after the hub rejected the token.</summary>
+    public static string FormatRejectedTokenNote(string hub) =>
+        $"warning: {hub} rejected your token, which may have expired, so this public model was requested without " +
+        $"it; {RenewToken}";
 
     public static ControlException Disabled(HuggingFaceModelReference target) => new(
         ControlExit.Refused, "disabled", $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");

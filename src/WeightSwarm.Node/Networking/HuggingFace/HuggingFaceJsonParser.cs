@@ -1,5 +1,7 @@
 using System.Text.Json;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
@@ -15,6 +17,8 @@ internal static class HuggingFaceJsonParser
     /// surrogate.</exception>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body)
     {
+        // A model's description includes parts of its config.json.
+        body = NonFiniteNumberFilter.Apply(body);
         // JsonDocument decodes strings only on access, and then throws InvalidOperationException.
         try
         {
@@ -34,7 +38,7 @@ internal static class HuggingFaceJsonParser
     /// gated.</exception>
     public static HuggingFaceModel ReadModel(JsonElement root, HuggingFaceModelReference target, bool hasToken)
     {
-        var (name, commit) = (ReadString(root, "id"), ReadString(root, "sha"));
+        var (name, commit) = (LegacyModelNames.Resolve(ReadString(root, "id")), ReadString(root, "sha"));
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
             throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
         if (IsTrue(root, "private"))
@@ -67,6 +71,22 @@ internal static class HuggingFaceJsonParser
             ? [.. list.EnumerateArray().Where(entry => ReadString(entry, "type") == "file")
                 .Select(e => ReadFile(e, target))]
             : throw NotAHubError(target, "the file list is invalid");
+
+    /// <summary>Reads a repository's branches and tags with their commits, ignoring anything malformed.</summary>
+    public static ImmutableArray<(GitRef Ref, string Commit)> ReadRefs(JsonElement root)
+    {
+        IEnumerable<(GitRef, string)> Read(string kind) => root.ValueKind == JsonValueKind.Object
+            && root.TryGetProperty(kind, out var list) && list.ValueKind == JsonValueKind.Array
+            ? list.EnumerateArray().Select(
+                one => (new GitRef(ReadString(one, "name"), kind == "tags", 0), ReadString(one, "targetCommit")))
+            : [];
+        return [.. Read("branches"), .. Read("tags")];
+    }
+
+    /// <summary>Reads the main branch from its description, for servers that do not list references.</summary>
+    public static ImmutableArray<(GitRef Ref, string Commit)> ReadMainRef(JsonElement root) =>
+        ReadString(root, "sha") is var commit && ModelName.IsCommit(commit)
+            ? [(new GitRef(GitRef.Main, IsTag: false, 0), commit)] : [];
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
     public static ControlException NotAHubError(HuggingFaceModelReference target, string reason) => new(

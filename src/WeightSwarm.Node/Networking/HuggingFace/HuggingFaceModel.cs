@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
@@ -25,6 +26,22 @@ internal sealed record HuggingFaceModel(
     /// <summary>The model card's front matter; null if it was not requested.</summary>
     [JsonIgnore]
     public ModelCard? Card { get; init; }
+
+    /// <summary>The commit's branches and tags, and the requested name if it is outdated; null if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModelAliases? Aliases { get; init; }
+
+    /// <summary>Whether it is known that neither main nor any other listed reference points at the commit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOldCommit { get; init; }
+
+    /// <summary>The commit of the main branch; null if unknown.</summary>
+    [JsonIgnore]
+    public string? MainCommit { get; init; }
+
+    /// <summary>The SPDX identifier from the licence files, read only if the card names none; otherwise null.</summary>
+    [JsonIgnore]
+    public string? FileLicence { get; init; }
 
     public long Bytes => Files.Sum(file => file.Bytes);
 }

@@ -1,3 +1,6 @@
+using System.Text.Json;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
@@ -5,19 +8,110 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>Reads a model's current commit, licence and file list from Hugging Face or a compatible server.</summary>
 internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFaceModelReference target, bool hasToken)
 {
-    private const int MaxFiles = 200_000, MaxPages = 4_000;
+    private const int MaxFiles = 200_000, MaxPages = 4_000, MaxLicenceFiles = 4, MaxLicenceBytes = 1 << 20;
 
-    /// <summary>Fetches the model's description and files.</summary>
+    /// <summary>
+    /// The client for branches and tags, which not every mirror lists. It may give up sooner than the main client.
+    /// </summary>
+    public HuggingFaceClient? RefsClient { get; init; }
+
+    private string RequestedRef => target.Revision.Length == 0 ? GitRef.Main : GitRef.Shorten(target.Revision);
+
+    /// <summary>Fetches all that is needed to add the model: its description, files, aliases and licence.</summary>
     /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
     /// unreachable.</exception>
     public async Task<HuggingFaceModel> ReadAsync(CancellationToken cancellation)
     {
-        var (info, _) = await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, target.Revision), cancellation);
-        using (info)
+        var model = await ReadCommitAsync(cancellation);
+        var refs = await ReadRefsAsync(model.Name, cancellation);
+        // A caching mirror's list may be outdated, so the description of main takes precedence.
+        var head = RequestedRef == GitRef.Main ? [(new GitRef(GitRef.Main, IsTag: false, 0), model.Commit)]
+            : await TryReadRefsAsync(
+                target.Hub.GetInfoUrl(model.Name, ""), HuggingFaceJsonParser.ReadMainRef, cancellation);
+        if (!head.IsEmpty) refs = head.AddRange(refs.RemoveAll(one => one.Ref.Name == GitRef.Main));
+        var main = refs.FirstOrDefault(one => one.Ref.Name == GitRef.Main).Commit;
+        var isRenamed = !target.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
+        var aliases = ModelAliases.Create(ListRefs(model.Commit, refs), isRenamed ? [target.Model] : []);
+        return model with
         {
-            var model = HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken);
-            return model with { Files = await ReadFilesAsync(model.Name, model.Commit, cancellation) };
+            Aliases = aliases,
+            MainCommit = main,
+            IsOldCommit = main is not null && aliases.Refs.IsEmpty,
+            FileLicence = model.Licences.IsEmpty ? await ReadLicenceAsync(model, cancellation) : null,
+        };
+    }
+
+    /// <summary>Fetches the repository's branches and tags; empty if the server does not list them.</summary>
+    public Task<ImmutableArray<(GitRef Ref, string Commit)>> ReadRefsAsync(
+        string name, CancellationToken cancellation) => TryReadRefsAsync(
+        new Uri($"{target.Hub.GetInfoUrl(name, "").AbsoluteUri}/refs"), HuggingFaceJsonParser.ReadRefs, cancellation);
+
+    /// <summary>Fetches only the model's description and files.</summary>
+    /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
+    /// unreachable.</exception>
+    public async Task<HuggingFaceModel> ReadCommitAsync(CancellationToken cancellation)
+    {
+        using var info = await ReadInfoAsync(cancellation);
+        var model = HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken);
+        return model with { Files = await ReadFilesAsync(model.Name, model.Commit, cancellation) };
+    }
+
+    private async Task<JsonDocument> ReadInfoAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return (await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, target.Revision), cancellation)).Json;
         }
+        catch (ControlException e) when (
+            target.MayBePath && e.Code is "no-such-model" or "hub-unreachable" or "address-refused")
+        {
+            throw HuggingFaceModelReference.CreateNoPathError(
+                target.Model,
+                e.Code == "no-such-model" ? $"{target.Hub} has no such model"
+                    : $"looking it up as a model failed ({e.Message})");
+        }
+    }
+
+    private async Task<ImmutableArray<(GitRef Ref, string Commit)>> TryReadRefsAsync(
+        Uri url, Func<JsonElement, ImmutableArray<(GitRef Ref, string Commit)>> read, CancellationToken cancellation)
+    {
+        try
+        {
+            using var json = HuggingFaceJsonParser.Parse(await (RefsClient ?? client).GetBytesAsync(url, cancellation));
+            return read(json.RootElement);
+        }
+        catch (Exception e) when (e is ControlException or JsonException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Lists the references that point at the commit, starting with the requested one.</summary>
+    private IEnumerable<GitRef> ListRefs(string commit, ImmutableArray<(GitRef Ref, string Commit)> refs)
+    {
+        var requested = RequestedRef;
+        // An annotated tag is listed with its own id, not with that of its commit.
+        if (refs.FirstOrDefault(one => one.Ref.Name == requested).Ref is { } listed) yield return listed;
+        else if (!commit.StartsWith(requested, StringComparison.OrdinalIgnoreCase))
+            yield return new GitRef(requested, target.Revision.StartsWith("refs/tags/", StringComparison.Ordinal), 0);
+        foreach (var (one, _) in refs.Where(one => one.Commit == commit).OrderBy(one => one.Ref.Name != GitRef.Main))
+            yield return one;
+    }
+
+    private async Task<string?> ReadLicenceAsync(HuggingFaceModel model, CancellationToken cancellation)
+    {
+        var files = model.Files.RemoveAll(file => !AccompanyingFiles.IsLicence(file.Path));
+        if (AccompanyingFiles.CoverOnlyCode(files.Select(file => file.Path))) return null;
+        if (files.Length > MaxLicenceFiles || files.Any(file => file.Bytes > MaxLicenceBytes)
+            || Origin.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
+        var texts = new List<string>();
+        foreach (var file in files)
+        {
+            var bytes = await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+            texts.Add(Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)]));
+        }
+
+        return LicenceTextDetector.IdentifyAll(texts);
     }
 
     private async Task<ImmutableArray<HuggingFaceFile>> ReadFilesAsync(

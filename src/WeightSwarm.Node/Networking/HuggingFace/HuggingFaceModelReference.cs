@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
@@ -15,6 +17,12 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
     /// <summary>The file or folder that the model's URL points at; empty for the whole repository.</summary>
     public string Path { get; init; } = "";
 
+    /// <summary>The quantisation in ORG/MODEL:Q4_K_M; empty if there is none.</summary>
+    public string Tag { get; init; } = "";
+
+    /// <summary>Whether the user typed a single word, which may also be a mistyped path.</summary>
+    public bool MayBePath { get; init; }
+
     /// <summary>
     /// Whether the user's access token may be sent to this server: true for Hugging Face, HF_ENDPOINT and the value of
     /// --hub, but not for any other host in a pasted URL.
@@ -22,7 +30,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
     public bool IsTrusted { get; init; } = true;
 
     /// <summary>Parses a model name or URL and selects the server to download it from.</summary>
-    /// <param name="model">ORG/MODEL[@REVISION], with or without "hf:", or the URL of the model's page.</param>
+    /// <param name="model">[ORG/]MODEL[@REVISION][:QUANTISATION], with or without "hf:", or a page's URL.</param>
     /// <param name="hubOption">The value of --hub; may be empty.</param>
     /// <param name="endpoint">The value of HF_ENDPOINT; may be empty.</param>
     /// <param name="options">A loopback-only daemon may contact only loopback hubs.</param>
@@ -31,7 +39,10 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
     public static HuggingFaceModelReference Parse(
         string model, string hubOption, string endpoint, DaemonOptions options, int ownPort)
     {
-        var address = ModelReference.Parse(model);
+        // A hub may be below a path, which is not part of the model's name.
+        var root = (hubOption.Length > 0 ? hubOption : endpoint).TrimEnd('/') + "/";
+        var isOnRoot = root.Length > 1 && model.StartsWith(root, StringComparison.Ordinal);
+        var (address, tag) = ModelReference.Parse(isOnRoot ? $"hf.co/{model[root.Length..]}" : model).SplitTag();
         var parts = address.Name.Split('/');
         if (_otherKinds.Contains(parts[0]))
             throw ControlException.Usage(
@@ -39,29 +50,46 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
                 $"'{model}' is listed under '{parts[0]}' on Hugging Face and is not a model; only models can be added");
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
             throw ControlException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
+        if (tag.Length > 0 && parts is [_] or ["ollama", _] && hubOption.Length == 0)
+            throw ControlException.Usage(
+                "bad-name",
+                $"'{model}' is the name of a model in Ollama's library: run " +
+                $"`ollama pull {ShellQuoting.Quote($"{parts[^1]}:{tag}")}` and then `weightswarm adopt`. For a " +
+                "quantisation on Hugging Face, use the form ORG/MODEL:Q4_K_M");
+        var mayBePath = hubOption.Length == 0 && !model.AsSpan().ContainsAny('/', ':')
+            && LegacyModelNames.Resolve(address.Name) == address.Name;
         var hub = hubOption.Length > 0 ? ParseHub(hubOption, "--hub")
+            : isOnRoot ? ParseHub(endpoint, "HF_ENDPOINT")
             : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServer.Public;
         if (IsOwn(hub, ownPort))
             throw ControlException.Usage(
                 "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
                 "specify another server with --hub");
         if (options.IsLoopbackOnly && !IsLoopback(hub))
-            throw new ControlException(
+            throw mayBePath ? CreateNoPathError(model, $"this daemon does not contact {hub}") : new ControlException(
                 ControlExit.Refused, "stays-on-loopback",
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
                 "start it without --listen, or specify a server on this machine with --hub URL");
         return new HuggingFaceModelReference(hub, address.Name, address.Revision)
         {
             Path = address.Path,
+            Tag = tag,
+            MayBePath = mayBePath,
             IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServer.Public
             || Origin.Parse(endpoint, out _)?.Server == hub.Server,
         };
     }
 
-    /// <summary>Returns a copy with the given revision; an empty revision changes nothing.</summary>
+    /// <summary>The error for a single word that is neither a path nor, for the given reason, a hub's model.</summary>
+    public static ControlException CreateNoPathError(string word, string reason) => new(
+        ControlExit.NotFound, "no-such-path",
+        $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
+
+    /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
     /// <exception cref="ControlException">A different revision is already set.</exception>
     public HuggingFaceModelReference WithRevision(string revision) => revision.Length == 0 ? this
-        : Revision.Length == 0 || Revision == revision ? this with { Revision = revision }
+        : Uri.UnescapeDataString(revision) is var name && (Revision.Length == 0 || Revision == name)
+            ? this with { Revision = name }
         : throw ControlException.Usage(
             "two-revisions", $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
@@ -80,12 +108,11 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
     private static HuggingFaceServer? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
-    /// <summary>Returns the server that hosts a model's web page URL; null if the text is not a URL.</summary>
+    /// <summary>Returns the server of a page's URL; null if it is no URL, or one that HF_ENDPOINT overrides.</summary>
     private static HuggingFaceServer? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
-            ? _publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
-                ? HuggingFaceServer.Public : ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server")
-            : null;
+            && !_publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
+            ? ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server") : null;
 
     private static HuggingFaceServer ParseHub(string url, string source)
     {

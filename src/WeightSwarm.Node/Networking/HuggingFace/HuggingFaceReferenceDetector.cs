@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
@@ -7,11 +8,17 @@ public static class HuggingFaceReferenceDetector
 {
     private static readonly string[] _schemes = ["hf:", "http://", "https://"];
 
-    /// <summary>Whether a text is ORG/MODEL, with or without a revision, or a page URL.</summary>
+    /// <summary>Whether a text is [ORG/]MODEL, with or without a revision and a quantisation, or a page URL.</summary>
     public static bool IsModelReference(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])
-                && ModelName.Parse(ModelReference.Parse(text).Name, out _) is not null;
+                && ModelReference.Parse(text).SplitTag().Reference.Name is var name
+                && ModelName.Parse(IsSingleWord(name, text) ? $"x/{name}" : name, out _) is not null;
+
+    // Early models have no organisation. A trailing slash or the extension of a weight file marks a path.
+    private static bool IsSingleWord(string name, string text) =>
+        !name.Contains('/', StringComparison.Ordinal) && !text.EndsWith('/')
+        && !text.Contains("--", StringComparison.Ordinal) && !ModelFileClassifier.IsWeightsName(text);
 
     /// <summary>The file or folder of the repository that a URL points at; empty if there is none.</summary>
     public static string GetPath(string text) => ModelReference.Parse(text).Path;

@@ -56,8 +56,9 @@ internal static class ModelSourcePeerFinder
         var view = core?.View?.Find(model);
         if (view is null) return SliceSet.Empty;
         var present = view.Holders.Where(h => h.Node == core!.Self || IsPresent(core, h.Node)).ToList();
+        var cached = core!.Cached.GetValueOrDefault(model, SliceSet.Empty);
         return SliceSet
-            .Create(Enumerable.Range(0, view.Entry.Slices).Where(s => !present.Any(
+            .Create(Enumerable.Range(0, view.Entry.Slices).Where(s => !cached.Contains(s) && !present.Any(
                 h => h.Verified.Contains(s) && !h.Away.Contains(s) || h.Trash.Contains(s))));
     }
 

@@ -19,6 +19,8 @@ internal enum DownloadOriginErrorKind
     NotAllowed,
     /// <summary>The data does not match its piece hash.</summary>
     WrongBytes,
+    /// <summary>The server sent the whole file instead of a range, which the caller did not allow.</summary>
+    RangeIgnored,
 }
 
 /// <summary>
@@ -27,6 +29,12 @@ internal enum DownloadOriginErrorKind
 /// </summary>
 internal sealed record DownloadOriginError(DownloadOriginErrorKind Fault, string Detail, long RetryAfterMs = 0)
 {
+    /// <summary>Whether a hub denied access because the model's terms have not been accepted.</summary>
+    public bool IsGated { get; init; }
+
+    /// <summary>Whether no connection could be made, or the name did not resolve.</summary>
+    public bool IsConnectFailure { get; init; }
+
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
     public bool IsServerWide =>
         Fault is DownloadOriginErrorKind.Busy or DownloadOriginErrorKind.Failing or DownloadOriginErrorKind.Stalled;

@@ -22,6 +22,7 @@ internal sealed class DownloadOriginTracker : IDisposable
         new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(Hash256 Model, string Origin), ModelDownloadOriginState> _models = new();
     private readonly ConcurrentDictionary<string, DownloadOriginThrottle> _servers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Server, ProxyServer Proxy), DownloadOriginThrottle> _proxied = new();
     private readonly OriginHttpClient _client;
     private readonly DaemonOptions _options;
     private readonly Clock _clock;
@@ -126,9 +127,13 @@ internal sealed class DownloadOriginTracker : IDisposable
             _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
     }
 
-    /// <summary>Returns the circuit breaker and concurrency limit of the server that hosts a download origin.</summary>
-    internal DownloadOriginThrottle GetServer(Origin origin) =>
-        _servers.GetOrAdd(origin.Server, _ => new DownloadOriginThrottle());
+    /// <summary>
+    /// Returns the circuit breaker and concurrency limit of the server that hosts a download origin. Each proxy has its
+    /// own, because a server that cannot be reached one way may work another way.
+    /// </summary>
+    internal DownloadOriginThrottle GetServer(Origin origin, ProxyServer? proxy = null) => proxy is null
+        ? _servers.GetOrAdd(origin.Server, _ => new DownloadOriginThrottle())
+        : _proxied.GetOrAdd((origin.Server, proxy), _ => new DownloadOriginThrottle());
 
     /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
     internal ModelDownloadOriginState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
@@ -136,7 +141,7 @@ internal sealed class DownloadOriginTracker : IDisposable
     public void Dispose()
     {
         _client.Dispose();
-        foreach (var server in _servers.Values) server.Dispose();
+        foreach (var server in _servers.Values.Concat(_proxied.Values)) server.Dispose();
     }
 
     /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>

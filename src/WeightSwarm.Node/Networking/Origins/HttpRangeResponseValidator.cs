@@ -60,8 +60,10 @@ internal static class HttpRangeResponseValidator
             408 or >= 500 =>
                 new DownloadOriginError(DownloadOriginErrorKind.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
-                new DownloadOriginError(
-                    DownloadOriginErrorKind.Refused, $"the server returned {status}: access denied"),
+                new DownloadOriginError(DownloadOriginErrorKind.Refused, $"the server returned {status}: access denied")
+                {
+                    IsGated = IsGated(response),
+                },
             404 or 410 =>
                 new DownloadOriginError(
                     DownloadOriginErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
@@ -69,6 +71,11 @@ internal static class HttpRangeResponseValidator
             _ => WrongFile($"the server returned {status}"),
         };
     }
+
+    /// <summary>Whether a response is a hub's refusal to serve a model whose terms must be accepted first.</summary>
+    public static bool IsGated(HttpResponseMessage response) =>
+        response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+            && response.Headers.TryGetValues("X-Error-Code", out var codes) && codes.Contains("GatedRepo");
 
     private static DownloadOriginError? ValidateBody(HttpContentHeaders headers, string path)
     {

@@ -1,65 +1,67 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The HTTP client for download origins such as Hugging Face. Uses no cookies, proxy, automatic redirects or
-/// decompression, and connects only to permitted IP addresses, checked after DNS resolution.
+/// The HTTP client for download origins such as Hugging Face. Uses no cookies, automatic redirects or decompression,
+/// and connects only as its <see cref="OriginRouter"/> permits.
 /// </summary>
 internal sealed class OriginHttpClient : IDisposable
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
         _idleTimeout = TimeSpan.FromSeconds(60);
-    private readonly Func<OriginAddressPolicy> _rule;
-    private readonly BoundConnector _connector;
-    private readonly HttpMessageInvoker _http;
+    private readonly HttpMessageInvoker _direct;
 
-    /// <param name="rule">Evaluated for each connection.</param>
-    /// <param name="connector">Opens the connections.</param>
+    // A proxy has its own handler, so that a redirect to the proxy's address still has to pass the address rule.
+    private readonly ConcurrentDictionary<ProxyServer, HttpMessageInvoker> _proxied = new();
+
+    /// <summary>Creates a client that never uses a proxy.</summary>
     public OriginHttpClient(Func<OriginAddressPolicy> rule, BoundConnector connector)
+        : this(new OriginRouter(rule, connector))
     {
-        (_rule, _connector) = (rule, connector);
-        _http = new HttpMessageInvoker(new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            AutomaticDecompression = DecompressionMethods.None,
-            UseCookies = false,
-            // A proxy would resolve names itself and bypass the address rule.
-            UseProxy = false,
-            Credentials = null,
-            ActivityHeadersPropagator = null,
-            ConnectTimeout = _connectTimeout,
-            PooledConnectionIdleTimeout = _idleTimeout,
-            MaxResponseHeadersLength = 32,
-            // Do not drain unwanted response bodies.
-            MaxResponseDrainSize = 0,
-            ConnectCallback = ConnectAsync,
-        });
     }
+
+    public OriginHttpClient(OriginRouter router) => (Router, _direct) = (router, CreateInvoker(router, proxy: null));
+
+    public OriginRouter Router { get; }
 
     /// <summary>
     /// Sends a GET request and returns as soon as the response headers arrive. A null range requests the whole
     /// resource, and an empty bearer token is not sent.
     /// </summary>
-    /// <exception cref="HttpRequestException">No response was received.</exception>
-    /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
+    /// <inheritdoc cref="SendAsync" path="/exception"/>
     public async Task<HttpResponseMessage> GetAsync(
         Uri url, ByteRange? range, string token, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         if (range is { } part) request.Headers.Range = new RangeHeaderValue(part.First, part.Last);
         if (token.Length > 0) request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {token}");
+        return await SendAsync(request, cancellation);
+    }
+
+    /// <summary>Sends a request for an absolute URL and returns as soon as the response headers arrive.</summary>
+    /// <exception cref="HttpRequestException">No response was received.</exception>
+    /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
+    /// <exception cref="ConnectionSetupException">A certificate or the proxy settings are at fault.</exception>
+    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
         request.Headers.TryAddWithoutValidation("Accept-Encoding", "identity");
         request.Headers.TryAddWithoutValidation("User-Agent", $"WeightSwarm/{DaemonVersion.Text}");
         try
         {
-            return await _http.SendAsync(request, cancellation);
+            return await (Router.SelectProxy(request.RequestUri!) is { } proxy
+                ? SendThroughProxyAsync(request, proxy, cancellation) : _direct.SendAsync(request, cancellation));
         }
-        catch (HttpRequestException e) when (e.InnerException is OriginAddressException refused)
+        catch (HttpRequestException e)
+            when (e.GetBaseException() is OriginAddressException or ConnectionSetupException)
         {
-            throw refused;
+            throw e.GetBaseException();
+        }
+        catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            throw new HttpRequestException($"the TLS handshake failed: {e.GetBaseException().Message}", e);
         }
         catch (Exception e) when (e is not (HttpRequestException or IOException or OperationCanceledException
             or ObjectDisposedException))
@@ -69,36 +71,61 @@ internal sealed class OriginHttpClient : IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
-
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    public void Dispose()
     {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var allowed = await ResolveAllowedAsync(host, _rule(), _connector, cancellation);
-        return await _connector.ConnectAsync(allowed, port, cancellation);
+        _direct.Dispose();
+        foreach (var invoker in _proxied.Values) invoker.Dispose();
     }
 
-    /// <summary>Resolves a host name and returns its permitted IP addresses; throws if there are none.</summary>
-    /// <exception cref="OriginAddressException">The rule allows none of the addresses.</exception>
-    /// <exception cref="SocketException">The host name does not resolve.</exception>
-    public static async Task<IPAddress[]> ResolveAllowedAsync(
-        string host, OriginAddressPolicy rule, BoundConnector connector, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendThroughProxyAsync(
+        HttpRequestMessage request, ProxyServer proxy, CancellationToken cancellation)
     {
-        var allowed = (await ResolveAsync(host, rule, connector, cancellation)).Where(rule.Allows).ToArray();
-        return allowed.Length > 0 ? allowed : throw new OriginAddressException(
-            $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
-            (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
+        try
+        {
+            var response = await _proxied.GetOrAdd(proxy, _ => CreateInvoker(Router, proxy))
+                .SendAsync(request, cancellation);
+            if (response.StatusCode != HttpStatusCode.ProxyAuthenticationRequired) return response;
+            response.Dispose();
+        }
+        catch (HttpRequestException e) when (e.StatusCode != HttpStatusCode.ProxyAuthenticationRequired)
+        {
+            throw new HttpRequestException(
+                e.StatusCode is { } status
+                    ? $"the proxy {proxy} refused to connect to {request.RequestUri!.Host}, with status {(int)status}"
+                    : $"the request through the proxy {proxy} failed: {e.GetBaseException().Message}",
+                e);
+        }
+        catch (HttpRequestException)
+        {
+            // The proxy returned 407 to CONNECT.
+        }
+        throw new ConnectionSetupException(
+            $"the proxy {proxy} " + (proxy.HasCredentials ? "rejected the" : "requires a") + " user name and " +
+            $"password: set {request.RequestUri!.Scheme.ToUpperInvariant()}_PROXY to " +
+            $"{proxy.Address.Scheme}://USER:PASSWORD@{proxy.Address.Authority} and run the command again");
     }
 
-    private static async Task<IPAddress[]> ResolveAsync(
-        string host, OriginAddressPolicy rule, BoundConnector connector, CancellationToken cancellation)
-    {
-        if (IPAddress.TryParse(host.Trim('[', ']'), out var literal)) return [literal];
-        // A loopback-only daemon makes no DNS queries either.
-        if (!rule.Public && !host.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return [];
-        return await connector.ResolveAsync(host, cancellation);
-    }
+    private static HttpMessageInvoker CreateInvoker(OriginRouter router, ProxyServer? proxy) => new(
+        new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            AutomaticDecompression = DecompressionMethods.None,
+            UseCookies = false,
+            UseProxy = proxy is not null,
+            Proxy = proxy is null ? null : new WebProxy(proxy.Address)
+            {
+                Credentials = proxy.HasCredentials ? new NetworkCredential(proxy.User, proxy.Password) : null,
+            },
+            Credentials = null,
+            SslOptions = { RemoteCertificateValidationCallback = OriginCertificateCheck.Validate },
+            ActivityHeadersPropagator = null,
+            ConnectTimeout = _connectTimeout,
+            PooledConnectionIdleTimeout = _idleTimeout,
+            MaxResponseHeadersLength = 32,
+            // Do not drain unwanted response bodies.
+            MaxResponseDrainSize = 0,
+            ConnectCallback = async (context, cancellation) => await (proxy is null
+                ? router.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation)
+                : router.ConnectAsync(proxy, cancellation)),
+        });
 }
-
-/// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>
-internal sealed class OriginAddressException(string message) : IOException(message);

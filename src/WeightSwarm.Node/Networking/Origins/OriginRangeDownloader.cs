@@ -50,10 +50,16 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
     private const int BufferBytes = 64 << 10;
 
     /// <summary>
-    /// Called with the size of each block that <see cref="CopyAsync"/> receives. A web seed leaves it unset, because
-    /// its torrent engine counts the same bytes.
+    /// Called with the size of each block that <see cref="CopyAsync"/> receives, to count and limit the traffic. A web
+    /// seed leaves it unset, because its torrent engine does that for the same bytes.
     /// </summary>
-    public Action<long>? OnReceived { get; init; }
+    public Func<int, CancellationToken, Task>? OnReceived { get; init; }
+
+    /// <summary>
+    /// Whether a range may be cut out of a response that has the whole file. If false, such a response gives the error
+    /// <see cref="DownloadOriginErrorKind.RangeIgnored"/>.
+    /// </summary>
+    public bool SkipsToRange { get; init; } = true;
 
     /// <summary>
     /// Makes one range request, within the server's concurrency limit, and passes the bytes and their file offset to
@@ -77,9 +83,9 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
                 (var read, error) =
                     await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
                 if (error is not null) break;
-                OnReceived?.Invoke(read);
                 if (skip > 0) skip -= read;
                 else (isWanted, at) = (await write(buffer.AsMemory(0, read), at), at + read);
+                if (OnReceived is not null) await OnReceived(read, cancellation);
             }
             var bytes = at - range.First;
             return (bytes, HttpRangeResponseValidator.CheckPartialDelivery(error, bytes, isComplete: at > range.Last));
@@ -123,32 +129,63 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
     private async Task<(OriginRangeResponse?, DownloadOriginError?)> FollowAsync(
         DownloadOriginFileUrls files, int file, ByteRange range, CancellationToken cancellation)
     {
-        var url = files.GetCurrentUrl(file, clock.Now.MonotonicMs);
+        var url = files.GetOriginUrl(file);
+        if (files.FindTarget(file, clock.Now.MonotonicMs) is { } cached)
+        {
+            var response = await GetAsync(files, cached, range, cancellation);
+            if (response.IsSuccessStatusCode || cached == url && HttpRedirectPolicy.GetLocation(response) is null)
+                return await ValidateAsync(files, file, range, response, cancellation);
+            // The cached target has expired or moved; ask the origin again.
+            response.Dispose();
+            files.ForgetTarget(file);
+        }
         for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)
         {
-            var response = await client.GetAsync(url, range, files.GetToken(url), cancellation);
-            if (HttpRedirectPolicy.GetLocation(response) is { } location)
+            var response = await ResolveAsync(files, file, url, range, cancellation);
+            if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {
-                response.Dispose();
-                if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
-                    return (null, new DownloadOriginError(DownloadOriginErrorKind.NotAllowed, fault));
-                url = next;
-                continue;
+                var (rangeResponse, diagnostic) = await ValidateAsync(files, file, range, response, cancellation);
+                if (rangeResponse is not null) CacheTarget(files, file, url);
+                return (rangeResponse, diagnostic);
             }
-            if (hops == 0 && files.IsRedirected(file, url) && !response.IsSuccessStatusCode)
-            {
-                // The cached target has expired or moved; ask the origin again.
-                response.Dispose();
-                files.ForgetTarget(file);
-                url = files.GetOriginUrl(file);
-                continue;
-            }
-            var (rangeResponse, diagnostic) = await ValidateAsync(files, file, range, response, cancellation);
-            if (rangeResponse is not null && hops > 0) CacheRedirect(files, file, url);
-            return (rangeResponse, diagnostic);
+            response.Dispose();
+            if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
+                return (null, new DownloadOriginError(DownloadOriginErrorKind.NotAllowed, fault));
+            url = next;
         }
         return (null, new DownloadOriginError(
             DownloadOriginErrorKind.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
+    }
+
+    /// <summary>
+    /// Requests a URL that may redirect. A hub may sign its redirect for the requested range alone, so its resolve URL
+    /// is first requested without one.
+    /// </summary>
+    private async Task<HttpResponseMessage> ResolveAsync(
+        DownloadOriginFileUrls files, int file, Uri url, ByteRange range, CancellationToken cancellation)
+    {
+        if (url.AbsolutePath.Contains("/resolve/", StringComparison.Ordinal))
+        {
+            var response = await GetAsync(files, url, range: null, cancellation);
+            if (response.StatusCode != HttpStatusCode.OK || range.Length == files[file].Bytes) return response;
+            // This server sends the file itself.
+            response.Dispose();
+        }
+        return await GetAsync(files, url, range, cancellation);
+    }
+
+    /// <summary>Sends one request, and repeats it anonymously if the server rejects the token.</summary>
+    private async Task<HttpResponseMessage> GetAsync(
+        DownloadOriginFileUrls files, Uri url, ByteRange? range, CancellationToken cancellation)
+    {
+        var token = files.GetToken(url);
+        var response = await client.GetAsync(url, range, token, cancellation);
+        if (token.Length == 0 || response.StatusCode != HttpStatusCode.Unauthorized) return response;
+        response.Dispose();
+        var anonymous = await client.GetAsync(url, range, token: "", cancellation);
+        // If that fails too, the token may still be needed.
+        if ((int)anonymous.StatusCode < 400) files.IsTokenRejected = true;
+        return anonymous;
     }
 
     private async Task<(OriginRangeResponse?, DownloadOriginError?)> ValidateAsync(
@@ -156,8 +193,13 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         CancellationToken cancellation)
     {
         var (path, bytes) = files[file];
-        if (HttpRangeResponseValidator.Validate(
-            response, range, path, bytes, clock.Time.GetUtcNow()) is not { } diagnostic)
+        var isIgnored = !SkipsToRange && response.StatusCode == HttpStatusCode.OK && range.Length < bytes;
+        var diagnostic = HttpRangeResponseValidator.Validate(
+            response, isIgnored ? new ByteRange(0, bytes - 1) : range, path, bytes, clock.Time.GetUtcNow());
+        if (isIgnored)
+            diagnostic ??= new DownloadOriginError(
+                DownloadOriginErrorKind.RangeIgnored, "the server sends only whole files");
+        if (diagnostic is null)
             return (new OriginRangeResponse(
                 response, await response.Content.ReadAsStreamAsync(cancellation),
                 HttpRangeResponseValidator.GetBytesToSkip(response, range),
@@ -166,11 +208,9 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         return (null, diagnostic);
     }
 
-    private void CacheRedirect(DownloadOriginFileUrls files, int file, Uri target)
+    private void CacheTarget(DownloadOriginFileUrls files, int file, Uri target)
     {
-        // Nothing to cache if the origin now serves the file itself.
-        if (target == files.GetOriginUrl(file)) return;
         var now = clock.Now;
-        files.SetRedirectTarget(file, target, now.MonotonicMs + HttpRedirectPolicy.GetLifetimeMs(target, now.UnixMs));
+        files.SetTarget(file, target, now.MonotonicMs + HttpRedirectPolicy.GetLifetimeMs(target, now.UnixMs));
     }
 }

@@ -7,7 +7,8 @@ internal static class RetryAfterParser
 {
     /// <summary>
     /// Returns the longer of Retry-After (RFC 9110, seconds or a date) and the time left in a RateLimit field ("t=" in
-    /// seconds, draft-ietf-httpapi-ratelimit-headers); 0 if neither is present.
+    /// seconds, draft-ietf-httpapi-ratelimit-headers); 0 if neither is present. Every response may have that field, so
+    /// it counts only if no requests remain ("r=").
     /// </summary>
     public static long GetDelayMs(HttpResponseHeaders headers, DateTimeOffset now)
     {
@@ -18,10 +19,15 @@ internal static class RetryAfterParser
             _ => 0,
         };
         if (headers.TryGetValues("RateLimit", out var fields))
-            foreach (var part in fields.SelectMany(field => field.Split(';', ',')))
-                if (part.Trim() is ['t', '=', .. var seconds]
-                    && int.TryParse(seconds, NumberStyles.None, CultureInfo.InvariantCulture, out var left))
-                    delayMs = Math.Max(delayMs, (left + 1) * 1000L);
+            foreach (var quota in fields.SelectMany(field => field.Split(',')))
+                if (ReadNumber(quota, "r=") is null or 0 && ReadNumber(quota, "t=") is { } left)
+                    delayMs = Math.Max(delayMs, (left + 1L) * 1000);
         return Math.Max(0, delayMs);
     }
+
+    private static int? ReadNumber(string quota, string key) =>
+        quota.Split(';', StringSplitOptions.TrimEntries)
+            .FirstOrDefault(part => part.StartsWith(key, StringComparison.Ordinal)) is { } found
+        && int.TryParse(found.AsSpan(key.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number : null;
 }

@@ -16,9 +16,12 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
 
     private readonly SemaphoreSlim _rateLock = new(1, 1);
     private Reading? _earlier;
-    private long _savedBytes;
+    private long _savedBytes, _hubBytes;
 
     private sealed record Reading(long Up, long Down, long Relayed, long Ms);
+
+    /// <summary>Counts bytes that were downloaded from a hub, which the torrent engine does not see.</summary>
+    public void AddHubBytes(long bytes) => Interlocked.Add(ref _hubBytes, bytes);
 
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)
     {
@@ -70,6 +73,7 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     {
         var counters = await host.Engine.GetCountersAsync(cancellation);
         return new Reading(
-            counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received), relay.Bytes, clock.Now.MonotonicMs);
+            counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received) + Interlocked.Read(ref _hubBytes),
+            relay.Bytes, clock.Now.MonotonicMs);
     }
 }

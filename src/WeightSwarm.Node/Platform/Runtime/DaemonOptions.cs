@@ -93,4 +93,11 @@ public sealed record DaemonOptions
 
     /// <summary>Whether the owner allows download origins that resolve to this machine or private addresses.</summary>
     public bool LocalOrigins { get; init; }
+
+    /// <summary>The proxies for requests to a hub that the owner chose. No other traffic uses them.</summary>
+    public ProxySettings Proxies { get; init; } = new();
+
+    /// <summary>Returns the options for a request from a command that has its own proxy variables.</summary>
+    internal DaemonOptions WithCallerProxy(ProxyVariables caller) =>
+        this with { Proxies = Proxies with { Caller = caller } };
 }

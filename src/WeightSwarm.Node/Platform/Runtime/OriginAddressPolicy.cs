@@ -20,7 +20,7 @@ internal sealed record OriginAddressPolicy(bool Public, bool Private, bool Loopb
 
     private static readonly IPNetwork[] _reservedRanges =
     [
-        .. new[] { "0.0.0.0/8", "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24", "198.18.0.0/15",
+        .. new[] { "0.0.0.0/8", "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24",
             "198.51.100.0/24", "203.0.113.0/24", "224.0.0.0/4", "240.0.0.0/4", "::/128", "100::/64",
             "2001::/23", "2001:db8::/32", "3fff::/20", "5f00::/16", "fec0::/10", "ff00::/8" }.Select(IPNetwork.Parse),
     ];
@@ -28,6 +28,14 @@ internal sealed record OriginAddressPolicy(bool Public, bool Private, bool Loopb
     // NAT64 and 6to4 addresses embed an IPv4 address that a gateway forwards to.
     private static readonly IPNetwork _nat64 = IPNetwork.Parse("64:ff9b::/96"), _nat64Local = IPNetwork
         .Parse("64:ff9b:1::/48"), _sixToFour = IPNetwork.Parse("2002::/16");
+
+    private static readonly IPNetwork _vpnPlaceholders = IPNetwork.Parse("198.18.0.0/15");
+
+    /// <summary>
+    /// Allow 198.18.0.0/15, into which some VPN clients resolve every host name. Such an address can stand for any
+    /// host, including one on the LAN, so this is only for servers that the owner chose.
+    /// </summary>
+    public bool VpnPlaceholders { get; init; }
 
     /// <summary>Derives the permitted address ranges from the daemon's listen address and options.</summary>
     /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
@@ -45,6 +53,7 @@ internal sealed record OriginAddressPolicy(bool Public, bool Private, bool Loopb
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
         if (IPAddress.IsLoopback(address)) return Loopback;
+        if (_vpnPlaceholders.Contains(address)) return VpnPlaceholders;
         if (_privateRanges.Any(network => network.Contains(address))) return Private;
         if (_reservedRanges.Any(network => network.Contains(address)) || _nat64Local.Contains(address)) return false;
         if (address.AddressFamily == AddressFamily.InterNetwork) return Public;

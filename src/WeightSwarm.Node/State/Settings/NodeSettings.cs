@@ -1,10 +1,12 @@
+using WeightSwarm.Node.Platform.Runtime;
+
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>A setting's explicit or default value.</summary>
 /// <param name="Setting">The setting's definition.</param>
 /// <param name="Item">Zero-based index of the repeated section; -1 if the section is not repeated.</param>
 /// <param name="Values">The parsed values; exactly one unless the setting is a list.</param>
-/// <param name="Text">The value as written; a list is comma-separated.</param>
+/// <param name="Text">The value as written, with passwords masked; a list is comma-separated.</param>
 /// <param name="Place">The value's origin.</param>
 public sealed record SettingValue(
     Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingLocation Place);
@@ -99,7 +101,7 @@ public sealed class NodeSettings
             ? $"this setting takes one value: write {setting.Kind.Remedy}"
             : texts.IsEmpty && setting.IsRequired ? $"the value is empty: write {setting.Kind.Remedy}"
             : values.IndexOf(null) is var bad and >= 0 ? setting.Kind.FormatError(texts[bad]) : null;
-        var text = string.Join(", ", texts);
+        var text = string.Join(", ", texts.Select(setting.Kind.Show));
         if (problem is null) return new SettingValue(setting, item, [.. values.OfType<object>()], text, place);
         _faults.Add(new SettingError(place, setting.Name, text, problem));
         return null;
@@ -113,8 +115,8 @@ public sealed class NodeSettings
             : setting.IsRepeated ? $"this setting belongs under [[{setting.Section}]], with double brackets"
             : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(
-            new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name, string.Join(", ", entry.Texts),
-            problem));
+            new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name,
+            string.Join(", ", entry.Texts.Select(UrlPasswords.Mask)), problem));
         return false;
     }
 

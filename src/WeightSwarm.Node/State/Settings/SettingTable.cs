@@ -197,6 +197,31 @@ public static class SettingTable
         IsLive = true,
     };
 
+    /// <summary>The proxy for requests to Hugging Face or a mirror that the owner chose.</summary>
+    public static Setting HubProxy { get; } = new(
+        "hub.proxy", SettingValueType.Proxy, "",
+        "Proxy for requests to Hugging Face or your mirror, used when the command's HTTPS_PROXY is not set")
+    {
+        Example = "http://proxy.example.org:3128",
+    };
+
+    /// <summary>The hosts that bypass <see cref="HubProxy"/>.</summary>
+    public static Setting HubNoProxy { get; } = new(
+        "hub.no-proxy", SettingValueType.HostPattern, "", "Hosts to reach without the proxy, written as in NO_PROXY")
+    {
+        IsList = true,
+        Example = ".example.org",
+    };
+
+    /// <summary>The hub that answers the endpoint's requests for uncatalogued models; unset to refuse them.</summary>
+    public static Setting HubFallback { get; } = new(
+        "hub.fallback", SettingValueType.ServerUrl, "",
+        "Hub to which the local endpoint forwards requests for models and files that are not in the catalogue")
+    {
+        IsLive = true,
+        Example = "https://huggingface.co",
+    };
+
     /// <summary>The recipients of problem notifications.</summary>
     public static Setting NotifyTo { get; } = new(
         "notify.to", SettingValueType.Receiver, "",
@@ -223,6 +248,15 @@ public static class SettingTable
     public static Setting SmtpPort { get; } = new(
         "notify.smtp-port", SettingValueType.Port, "25", "Port of this machine's mail server, on 127.0.0.1");
 
+    /// <summary>The sender address of notification mail.</summary>
+    public static Setting MailFrom { get; } = new(
+        "notify.mail-from", SettingValueType.MailAddress, "",
+        "Sender address of notification mail, for mail servers that reject the default")
+    {
+        IsLive = true,
+        Example = "nas@example.org",
+    };
+
     /// <summary>The minimum log level.</summary>
     public static Setting LogLevel { get; } = new(
         "log.level", SettingValueType.Level, "information",
@@ -242,7 +276,8 @@ public static class SettingTable
         Relay, RelayRate,
         DonationSize, DonationPath,
         WorkOnBattery, WorkOnMetered,
-        NotifyTo, NotifyAlive, SmtpPort,
+        HubProxy, HubNoProxy, HubFallback,
+        NotifyTo, NotifyAlive, SmtpPort, MailFrom,
         LogLevel,
     ];
 

@@ -77,16 +77,49 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         "a notification recipient", "ADDRESS", "a mail address, an https:// URL, or the absolute path of a program",
         text => Store.NotificationRecipient.Parse(text));
 
+    /// <summary>The setting type for a mail address, as a string.</summary>
+    public static SettingValueType MailAddress { get; } = new(
+        "a mail address", "ADDRESS", "an address such as nas@example.org",
+        text => NotificationRecipient.Parse(text) is { Kind: NotificationChannel.Mail } mail ? mail.Address : null);
+
+    /// <summary>The setting type for a proxy: a <see cref="Uri"/>, which may contain credentials.</summary>
+    public static SettingValueType Proxy { get; } = new(
+        "a proxy URL", "URL", "an http://, https:// or socks5:// URL, such as http://proxy.example.org:3128",
+        text => ParseUrl(text) is { Scheme: "http" or "https" or "socks5", AbsolutePath: "/" } url ? url : null)
+    {
+        // Proxies are often written without a scheme.
+        Show = text => text.Contains("://", StringComparison.Ordinal)
+            ? UrlPasswords.Mask(text) : UrlPasswords.Mask("x://" + text)["x://".Length..],
+    };
+
+    /// <summary>The setting type for a web server's root: a <see cref="Uri"/> that ends with a slash.</summary>
+    public static SettingValueType ServerUrl { get; } = new(
+        "a server URL", "URL", "an http:// or https:// URL without a password, such as https://huggingface.co",
+        text => ParseUrl(text.Trim().TrimEnd('/') + "/") is { Scheme: "http" or "https", UserInfo: "" } url
+            ? url : null);
+
+    /// <summary>The setting type for one entry of a NO_PROXY list, as a string.</summary>
+    public static SettingValueType HostPattern { get; } = new(
+        "a host pattern", "HOST", "a host, a domain or an address range, such as .example.org or 10.0.0.0/8",
+        text => text.Length > 0 && !text.Any(c => c == ',' || char.IsWhiteSpace(c)) ? text : null);
+
     /// <summary>The setting type for a <see cref="LogLevel"/>.</summary>
     public static SettingValueType Level { get; } = new(
         "a log level", "LEVEL", "trace, debug, information, warning, error, critical or none",
         text => LogLevelNames.Known.TryGetValue(text.Trim(), out var level) ? level : null);
 
+    /// <summary>Returns a value's text for display, without any password.</summary>
+    public Func<string, string> Show { get; private init; } = UrlPasswords.Mask;
+
     /// <summary>Formats the error and remedy for a text that <see cref="Read"/> rejects.</summary>
-    public string FormatError(string text) => $"'{text}' is not {Name}: write {Remedy}";
+    public string FormatError(string text) => $"'{Show(text)}' is not {Name}: write {Remedy}";
 
     /// <summary>Formats a rate for display.</summary>
     public static string FormatRate(int rate) => rate == 0 ? "unlimited" : $"{ByteSize.Format(rate)}/s";
+
+    private static Uri? ParseUrl(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Host.Length: > 0, Query: "", Fragment: "" }
+            ? url : null;
 
     private static object? ParseRate(string text)
     {

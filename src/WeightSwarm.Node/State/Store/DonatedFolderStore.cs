@@ -10,6 +10,9 @@ internal sealed class DonatedFolderStore
     internal DonatedFolderStore(Database database, LocalModelFolderStore models, TimeProvider time) =>
         (_database, _models, _time) = (database, models, time);
 
+    /// <summary>The slices in the donations that are stored only for readers.</summary>
+    public required ReaderCacheStore Cache { get; init; }
+
     /// <summary>Lists all donated folders, oldest first.</summary>
     public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(
         "SELECT id, path, quota_bytes, reserve_bytes, created_ms, is_returning, since_ms, reason, deadline_ms " +

@@ -29,8 +29,9 @@ internal sealed class NodeStore : IDisposable
         Sequence = new RecordSequenceStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
         Records = new GossipRecordStore(database);
         Models = new LocalModelFolderStore(database, time);
-        Donations = new DonatedFolderStore(database, Models, time);
         Entries = new LocalCatalogueEntryStore(database);
+        Cache = new ReaderCacheStore(database, Models, Entries);
+        Donations = new DonatedFolderStore(database, Models, time) { Cache = Cache };
         Offers = new CatalogueSubmissionStore(database);
         Ingest = new ImportHashCache(database, time);
         Peers = new KnownPeerStore(database);
@@ -144,6 +145,7 @@ internal sealed class NodeStore : IDisposable
     public UnsharedModelStore Unshared { get; }
 
     public PinnedModelStore Pins { get; }
+    public ReaderCacheStore Cache { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 

@@ -1,4 +1,5 @@
 using System.Net.Mail;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -28,6 +29,9 @@ internal sealed record NotificationRecipient(string Address, bool IsHeartbeat = 
     /// <summary>The address for display. A webhook's path is removed because it contains a secret.</summary>
     public string Name => Kind == NotificationChannel.Webhook && new Uri(Address) is var url
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
+
+    /// <summary>The complete address for its owner, with "***" in place of a webhook's password.</summary>
+    public string MaskedAddress => UrlPasswords.Mask(Address);
 
     /// <summary>Parses an address; returns null if it is invalid.</summary>
     public static NotificationRecipient? Parse(string text, bool isHeartbeat = false)

@@ -9,8 +9,6 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class DonationLedger
 {
-
-
     private readonly Lock _lock = new();
     private readonly DonatedFolderStore _store;
     private readonly DonatedFolderValidator _rules;
@@ -34,7 +32,10 @@ internal sealed class DonationLedger
         _rules = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
+        Cache = new ReaderCacheSpace(store.Cache);
     }
+
+    public ReaderCacheSpace Cache { get; }
 
     /// <summary>
     /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). Quota 0

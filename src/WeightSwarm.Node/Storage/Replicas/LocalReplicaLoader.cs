@@ -45,9 +45,9 @@ internal sealed partial class LocalReplicaLoader(
     }
 
     /// <summary>Stops advertising a model, cancels its fetches and deletions, and removes its torrents.</summary>
-    public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
+    public async Task UnloadAsync(Hash256 model, CancellationToken stopping, bool isFault = false)
     {
-        holdings.PublishDropped(model);
+        holdings.PublishDropped(model, isFault);
         donated.ForgetUnavailable(model);
         await CancelQueuedAsync(model, stopping);
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);

@@ -104,6 +104,7 @@ internal sealed class ReplicaLoop(
         ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
         ReplicaWorkQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
         ReplicaWorkQueue.TrashSlices request => MoveToTrashAsync(request, stopping),
+        ReplicaWorkQueue.EvictSlice evict => EvictAsync(evict, stopping),
         ReplicaWorkQueue.SliceChecked found =>
             CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
         ReplicaWorkQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
@@ -147,6 +148,15 @@ internal sealed class ReplicaLoop(
     {
         await reconciler.RunAsync(request.Release.Model, stopping);
         if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
+    }
+
+    private async Task EvictAsync(ReplicaWorkQueue.EvictSlice evict, CancellationToken stopping)
+    {
+        await reconciler.RunAsync(evict.Model, stopping);
+        if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
+        // With the old demands, the core would free the same space again.
+        update.PublishDemands();
+        holdings.PublishEvictionEnded(evict.Model, evict.Slice);
     }
 
     private async Task DialBackAsync(ReplicaWorkQueue.PeerCalled called, CancellationToken stopping)

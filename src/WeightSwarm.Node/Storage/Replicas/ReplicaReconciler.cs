@@ -99,7 +99,7 @@ internal sealed partial class ReplicaReconciler(
             foreach (var replica in table.Models.Values.Where(replica => replica.Entry.MetainfoHash == hash))
             {
                 LogTorrentLost(replica.Entry.Model);
-                await loader.UnloadAsync(replica.Entry.ModelId, stopping);
+                await loader.UnloadAsync(replica.Entry.ModelId, stopping, isFault: true);
             }
     }
 

@@ -41,6 +41,7 @@ internal sealed class ReplicaStatePoller(
 
     public async Task RunAsync(CancellationToken stopping)
     {
+        foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) inbox.Post(request);
         if (_throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
         await ReconcileAsync(stopping);
         await deletion.UpdateAsync(stopping);
@@ -86,8 +87,14 @@ internal sealed class ReplicaStatePoller(
     /// </summary>
     public int EndDrain()
     {
-        if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
+        PublishDemands();
         return trash.RestoreDrained();
+    }
+
+    /// <summary>Tells the swarm core how much space must be freed, without waiting for the next poll.</summary>
+    public void PublishDemands()
+    {
+        if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
     }
 
     /// <summary>Requests free space, empties the trash, then removes folders that the owner took back.</summary>

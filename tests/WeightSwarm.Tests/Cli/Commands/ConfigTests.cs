@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
@@ -33,6 +34,20 @@ public sealed class ConfigTests : IDisposable
         Assert.Equal(2, result.Code);
         Assert.StartsWith($"{path}:2: limits.upload: '3' is not a rate", result.Out, StringComparison.Ordinal);
         Assert.Contains($"{path}:3: text must be quoted", result.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[hub]\nproxy = 'http://anna:secret@proxy:3128'\n")]
+    [InlineData("[hub]\nproxy = 'http://anna:secret#/@proxy:3128'\n")]
+    [InlineData("[hub]\nproxy = 'anna:secret@proxy:3128'\n")]
+    [InlineData("[hub]\nproxi = 'http://anna:secret@proxy:3128'\n")]
+    [InlineData("[notify]\nto = ['anna@example.org', 'https://anna:secret@example.org/hook']\n")]
+    public void PasswordsInUrls_AreNeverShown(string file)
+    {
+        var shown = $"{SettingMapper.Map(Read(file))}";
+
+        Assert.Contains("anna:***@", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", shown, StringComparison.Ordinal);
     }
 
     [Fact]

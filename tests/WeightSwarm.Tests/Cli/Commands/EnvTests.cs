@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
@@ -11,6 +12,21 @@ public class EnvTests
     {
         var run = await FakeDaemon.Run(_status, "env");
         Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_IMPLICIT_TOKEN=1\n", run.Out);
+        Assert.Equal("", run.Error);
+    }
+
+    [Fact]
+    public async Task Env_WithFallbackHub_DoesNotWithholdTheToken()
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        var hub = new SettingInfo { Name = "hub.fallback", Value = "https://hub.example" };
+        daemon.Control.Replies = _ => new IMessage[]
+        {
+            daemon.Control.Requests[^1] is StatusRequest ? _status : new SettingsReply { Settings = { hub } },
+        }.ToAsyncEnumerable();
+        var run = await daemon.RunAsync(new CliRun { IsTerminal = true }, ["env"]);
+        Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\n", run.Out);
+        Assert.Contains(hub.Value, run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -107,6 +107,17 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
+    public async Task OlderRevision_GetsItsBranchesAndTags_ButNotMain()
+    {
+        _model.Newest = false;
+        _model.Refs.AddRange(["v1", "refs/pr/4"]);
+        Assert.Equal(0, (await ExportAsync("hf-cache")).Code);
+        var refs = _folder.Path(Store + "/models--org--Tiny-GGUF/refs");
+        Assert.All(_model.Refs, name => Assert.Equal(Commit, File.ReadAllText(Path.Combine(refs, name))));
+        Assert.False(File.Exists(Path.Combine(refs, "main")));
+    }
+
+    [Fact]
     public async Task MissingFile_IsReported_AndNothingIsCreated()
     {
         _model.Files[0].Place = "";

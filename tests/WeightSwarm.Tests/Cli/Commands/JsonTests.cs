@@ -90,6 +90,8 @@ public class JsonTests
               "reason": null,
               "slices_held": 12,
               "bytes_held": 1100000000,
+              "slices_cached": 0,
+              "cached_bytes": 0,
               "slices_in_trash": 2,
               "trash_bytes": 134000000,
               "deadline": null
@@ -231,6 +233,8 @@ public class JsonTests
               "reason": null,
               "slices_held": 12,
               "bytes_held": 1100000000,
+              "slices_cached": 0,
+              "cached_bytes": 0,
               "slices_in_trash": 2,
               "trash_bytes": 134000000,
               "deadline": null

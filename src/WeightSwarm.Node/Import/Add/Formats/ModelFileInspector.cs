@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
@@ -107,7 +108,13 @@ internal sealed class ModelFileInspector(
         if (bytes.Length > ModelConfigParser.MaxFileBytes)
             return CreateFinding() with { Note = "is too large to be read" };
         var parser = new ModelConfigParser(path);
-        Run(parser);
+        if (bytes.Length > RelatedModelsReader.MaxBytes) Run(parser);
+        else
+        {
+            parser.Feed(NonFiniteNumberFilter.Apply(bytes.Read(0, (int)bytes.Length)).Span);
+            if (!parser.IsDone) parser.End();
+        }
+
         if (parser.HasAutoMap)
             _hazards.Add(new FileSafetyWarning(
                 ModelSafetyLabels.ContainsCode, path,

@@ -160,6 +160,8 @@ internal sealed class ModelFolderScanner
             try
             {
                 var secret = FindSecret(file);
+                if (secret is not null && _choice.IsPublished && SecretScanner.IsEssential(file.Path))
+                    (file, secret) = (file with { PublishedSecret = secret }, null);
                 var isIncluded = _choice.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {

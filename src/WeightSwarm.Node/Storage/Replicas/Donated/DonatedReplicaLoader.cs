@@ -128,7 +128,7 @@ internal sealed partial class DonatedReplicaLoader(
             or UnauthorizedAccessException)
         {
             LogNotLoaded(content!.Entry.Model, e.Message);
-            holdings.PublishDropped(model);
+            holdings.PublishDropped(model, isFault: true);
         }
     }
 

@@ -23,6 +23,7 @@ internal sealed class DownloadedModelImporter(
     public async Task IngestAsync(ReplicaWorkQueue.Ingest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);
+        holdings.PublishAdded(entry.ModelId);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Held.Count == entry.Slices)

@@ -34,6 +34,24 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
+    /// Deletes a cached slice without a stay in the trash, where its proof would go stale. Does nothing if the slice is
+    /// being moved or its folder cannot be written to.
+    /// </summary>
+    public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
+    {
+        if (!table.GetSliceState(model, slice).Held || table.Models[model] is not { InPlace: false } replica
+            || replica.Moving.Contains(slice)) return;
+        var folder = replica.GetFolder(slice);
+        if (!eraser.CanErase(folder)
+            || !store.Trash.Put(folder.Key, slice, SliceDeletionReason.Trim, copiesLeft: 1, unproven: false)) return;
+        // The model may have been reloaded, and the slice reported as held, since the core evicted it.
+        inbox.Post(new CoreInput.SliceLost(model, slice));
+        replica.SetState(slice, SliceState.Trash);
+        LogEvicted(replica.Entry.Model, slice);
+        await eraser.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
+    }
+
+    /// <summary>
     /// Restores a trashed slice that is wanted again. Returns false if it is not in the trash, or if its donation is
     /// being emptied and no other has space for it.
     /// </summary>
@@ -151,6 +169,9 @@ internal sealed partial class SliceTrashBin(
     [LoggerMessage(2068, LogLevel.Warning,
         "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
+
+    [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}, which another holder proved")]
+    private partial void LogEvicted(string model, int slice);
 
     [LoggerMessage(2062, LogLevel.Information, "{Model}: restored slice {Slice} from the trash")]
     private partial void LogRestored(string model, int slice);

@@ -75,6 +75,8 @@ internal sealed class ReplicaWorkQueue
 
     internal sealed record TrashSlices(CoreOutput.MoveToTrash Release, long Sequence) : Work;
 
+    internal sealed record EvictSlice(Hash256 Model, int Slice, long Sequence) : Work;
+
     internal sealed record PeerCalled(Hash256 Model, IPEndPoint Address) : Work;
 
     internal sealed record Refresh : Work;
@@ -87,6 +89,9 @@ internal sealed class ReplicaWorkQueue
 
     /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
     public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
+
+    /// <summary>Queues the deletion of a cached slice, after another holder has proved it.</summary>
+    public void Evict(Hash256 model, int slice) => Post(new EvictSlice(model, slice, NextSequence()));
 
     /// <summary>
     /// Serves the owner's own model files from where they are. Completes once they are loaded into the BitTorrent

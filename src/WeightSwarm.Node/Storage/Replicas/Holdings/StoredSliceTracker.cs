@@ -137,16 +137,27 @@ internal sealed partial class StoredSliceTracker(
         inbox.Post(new CoreInput.SlicesHeld(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
+    /// <summary>Tells the swarm core that the owner added a model, which is therefore no longer just cached.</summary>
+    public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
+
+    /// <summary>Ends an eviction. A slice that is still on disk becomes a holding.</summary>
+    public void PublishEvictionEnded(Hash256 model, int slice)
+    {
+        if (table.GetSliceState(model, slice).Held) PublishHeld(table.Models[model]);
+        PublishCapacity();
+        inbox.Post(new CoreInput.EvictionEnded(model, slice));
+    }
+
     public void PublishTrash(LocalReplica replica)
     {
         if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
     }
 
     /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
-    public void PublishDropped(Hash256 model)
+    public void PublishDropped(Hash256 model, bool isFault = false)
     {
         _away.Remove(model);
-        inbox.Post(new CoreInput.ModelDropped(model));
+        inbox.Post(new CoreInput.ModelDropped(model) { IsFault = isFault });
     }
 
     public void PublishLost(Hash256 model, IEnumerable<int> slices)

@@ -31,6 +31,7 @@ internal sealed partial class InPlaceFileServer(
     {
         var entry = adopt.Content.Entry;
         var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
+        holdings.PublishAdded(entry.ModelId);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Folders[0].Key != key && known.Held.Count == entry.Slices

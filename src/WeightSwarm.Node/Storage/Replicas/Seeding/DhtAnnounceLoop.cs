@@ -50,11 +50,13 @@ internal sealed class DhtAnnounceLoop(
 
     private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)
     {
-        var holders = await inbox.QueryAsync(CountHolders, stopping);
+        var (holders, onlyCached) = await inbox.QueryAsync(
+            core => (CountHolders(core), core?.Cached.RemoveRange(core.Held.Keys)), stopping);
         return
         [
-            .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false }).Select(
-                m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Key, holders.GetValueOrDefault(m.Key))),
+            .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
+                .Where(m => onlyCached?.ContainsKey(m.Key) != true)
+                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Key, holders.GetValueOrDefault(m.Key))),
         ];
     }
 

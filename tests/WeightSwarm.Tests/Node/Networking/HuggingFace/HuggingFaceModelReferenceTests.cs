@@ -16,7 +16,7 @@ public class HuggingFaceModelReferenceTests
     [InlineData("org/m", "", "", "https://huggingface.co", "")]
     [InlineData("org/m@v1", "", "", "https://huggingface.co", "v1")]
     [InlineData("hf:org/m", "", "", "https://huggingface.co", "")]
-    [InlineData("https://huggingface.co/org/m/tree/v1", "", "http://mirror.example", "https://huggingface.co", "v1")]
+    [InlineData("https://huggingface.co/org/m/tree/v1", "", "http://mirror.example", "http://mirror.example", "v1")]
     [InlineData("https://hub.example/org/m", "", "", "https://hub.example", "")]
     [InlineData("org/m", "", "http://mirror.example/", "http://mirror.example", "")]
     [InlineData("org/m", "https://hub.example/sub", "http://mirror.example", "https://hub.example/sub", "")]

@@ -1,0 +1,87 @@
+using System.Text.RegularExpressions;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>Selects the GGUF files of a repository that a name such as ORG/MODEL:Q4_K_M refers to.</summary>
+public static partial class GgufQuantisationSelector
+{
+    /// <summary>The tag that clients send when the user names no quantisation.</summary>
+    public const string DefaultTag = "latest";
+
+    private const string Extension = ".gguf", DefaultQuantisation = "Q4_K_M";
+
+    /// <summary>
+    /// Returns the weights of one quantisation: a single file, or its shards in order; empty if nothing matches. The
+    /// tag is a quantisation or a file name, in any letter case. If several models match, the shortest name wins.
+    /// <see cref="DefaultTag"/> selects Q4_K_M, or else the first model.
+    /// </summary>
+    public static ImmutableArray<string> Select(IEnumerable<string> paths, string tag)
+    {
+        var models = ListModels(paths);
+        var isDefault = tag.Equals(DefaultTag, StringComparison.OrdinalIgnoreCase);
+        var wanted = isDefault ? DefaultQuantisation : GetStem(tag);
+        var found = models.Where(model => ContainsTag(model.Key, wanted)).MinBy(model => model.Key.Length)
+            ?? (isDefault ? models.FirstOrDefault() : null);
+        return found is null ? [] : [.. found];
+    }
+
+    /// <summary>Returns all shards of the GGUF file at a path, in order; empty if it is no GGUF file.</summary>
+    public static ImmutableArray<string> SelectShards(IEnumerable<string> paths, string path) => IsGguf(path)
+        ? [.. paths.Where(other => IsGguf(other) && GetStem(other) == GetStem(path)).Order(StringComparer.Ordinal)]
+        : [];
+
+    /// <summary>
+    /// Returns the vision projector to use with a quantisation: that of the same precision, or else the 16-bit one, or
+    /// else the first. Returns null if the repository has none.
+    /// </summary>
+    public static string? FindProjector(IEnumerable<string> paths, string tag) =>
+        paths.Where(path => IsGguf(path) && IsProjector(path)).OrderByDescending(path => ContainsTag(path, tag))
+            .ThenByDescending(path => ContainsTag(path, "F16")).ThenBy(path => path, StringComparer.Ordinal)
+            .FirstOrDefault();
+
+    /// <summary>Lists a tag for each model among the paths: its quantisation, or else its file name.</summary>
+    public static ImmutableArray<string> ListTags(IEnumerable<string> paths) =>
+    [
+        .. ListModels(paths).Select(model => QuantisationRegex().Match(model.Key) is { Success: true } match
+            ? match.Value : GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
+    ];
+
+    private static List<IGrouping<string, string>> ListModels(IEnumerable<string> paths) =>
+    [
+        .. paths.Where(path => IsGguf(path) && !IsProjector(path) && !IsImportanceMatrix(path))
+            .Order(StringComparer.Ordinal).GroupBy(GetStem, StringComparer.Ordinal),
+    ];
+
+    // An underscore continues a quantisation's name, so Q4_K does not match Q4_K_M.
+    private static bool ContainsTag(string path, string tag)
+    {
+        for (var at = 0; tag.Length > 0 && at + tag.Length <= path.Length; at++)
+            if (path.AsSpan(at).StartsWith(tag, StringComparison.OrdinalIgnoreCase)
+                && (at == 0 || !char.IsAsciiLetterOrDigit(path[at - 1]))
+                && (at + tag.Length == path.Length || path[at + tag.Length] is '-' or '.' or '/'))
+                return true;
+        return false;
+    }
+
+    private static bool IsGguf(string path) => path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsProjector(string path) =>
+        GetFileName(path).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
+
+    // Calibration data. Weights that were made with it also name their quantisation.
+    private static bool IsImportanceMatrix(string path) =>
+        GetFileName(path).Contains("imatrix", StringComparison.OrdinalIgnoreCase) && !QuantisationRegex().IsMatch(path);
+
+    private static string GetStem(string path) =>
+        IsGguf(path) ? ShardSuffixRegex().Replace(path[..^Extension.Length], "") : path;
+
+    private static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
+
+    [GeneratedRegex("-[0-9]{5}-of-[0-9]{5}$")]
+    private static partial Regex ShardSuffixRegex();
+
+    [GeneratedRegex(
+        "(?<![A-Z0-9])(UD-)?([IT]?Q[0-9](_[A-Z0-9]+)*|B?F(16|32))(?=$|[-./])",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex QuantisationRegex();
+}

@@ -1,0 +1,31 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>Makes JSON written by Python readable, which may have NaN, Infinity and -Infinity as numbers.</summary>
+public static class NonFiniteNumberFilter
+{
+    /// <summary>
+    /// Returns the JSON with each such number replaced by zero and padded with spaces, so that offsets stay the same.
+    /// </summary>
+    public static ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> json)
+    {
+        var text = json.Span;
+        byte[]? copy = null;
+        var isInString = false;
+        for (var at = 0; at < text.Length; at++)
+        {
+            if (text[at] == '"') isInString = !isInString;
+            else if (isInString) at += text[at] == '\\' ? 1 : 0;
+            else if (GetNumberLength(text[at..]) is var length and > 0)
+            {
+                copy ??= text.ToArray();
+                copy.AsSpan(at, length).Fill((byte)' ');
+                copy[at] = (byte)'0';
+            }
+        }
+
+        return copy is null ? json : copy;
+    }
+
+    private static int GetNumberLength(ReadOnlySpan<byte> text) =>
+        text.StartsWith("NaN"u8) ? "NaN".Length : text.StartsWith("Infinity"u8) ? "Infinity".Length : 0;
+}

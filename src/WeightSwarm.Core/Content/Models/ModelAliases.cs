@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Common.Names;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>A branch, tag or other Git reference that pointed at a revision.</summary>
+/// <param name="Name">The short name, such as main, v1.0 or refs/pr/4.</param>
+/// <param name="IsTag">Whether it is known to be a tag.</param>
+/// <param name="SeenMs">When it pointed there, in Unix milliseconds. Of several revisions, the latest wins.</param>
+public sealed record GitRef(string Name, bool IsTag, long SeenMs)
+{
+    /// <summary>The name of the default branch.</summary>
+    public const string Main = "main";
+
+    /// <summary>Returns the short name of a reference: without refs/heads/ or refs/tags/, and main for HEAD.</summary>
+    public static string Shorten(string name) => name.Split('/', 3) switch
+    {
+        ["HEAD"] => Main,
+        ["refs", "heads" or "tags", var rest] => rest,
+        _ => name,
+    };
+}
+
+/// <summary>The other names of a catalogue entry. Immutable, and small enough to be part of the entry.</summary>
+/// <param name="Refs">The references that pointed at its revision, starting with the one it was added by.</param>
+/// <param name="Names">Other names of the model, such as the one it had before it was renamed.</param>
+public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<string> Names)
+{
+    private const int MaxRefs = 16, MaxRefCharacters = 512, MaxNames = 4, MaxNameCharacters = 256;
+
+    /// <summary>The value for an entry without aliases.</summary>
+    public static ModelAliases None { get; } = new([], []);
+
+    /// <summary>
+    /// Creates aliases from untrusted input, given in order of importance. Drops invalid names, duplicates and whatever
+    /// exceeds the size limits; main is moved up to second place.
+    /// </summary>
+    public static ModelAliases Create(IEnumerable<GitRef> refs, IEnumerable<string> names)
+    {
+        var validRefs = refs.Where(one => ModelName.ValidateRevision(one.Name) is null && !ModelName.IsCommit(one.Name))
+            .GroupBy(one => one.Name, StringComparer.Ordinal).Select(same => same.MaxBy(one => one.SeenMs)!)
+            .Index().OrderBy(one => one.Index > 0 && one.Item.Name != GitRef.Main).Select(one => one.Item);
+        // Early models have no organisation.
+        var validNames = names.Where(name => ModelName.Parse(name.Contains('/') ? name : $"x/{name}", out _) != null)
+            .Distinct(StringComparer.OrdinalIgnoreCase);
+        var aliases = new ModelAliases(
+            Limit(validRefs.Take(MaxRefs), one => one.Name, MaxRefCharacters),
+            Limit(validNames.Take(MaxNames), name => name, MaxNameCharacters));
+        return aliases.Refs.IsEmpty && aliases.Names.IsEmpty ? None : aliases;
+    }
+
+    /// <summary>Returns the reference with this short name, or null.</summary>
+    public GitRef? FindRef(string name) => Refs.FirstOrDefault(one => one.Name == name);
+
+    /// <summary>Whether this is one of <see cref="Names"/>, in any letter case.</summary>
+    public bool HasName(string name) => Names.Contains(name, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Adds newer aliases, which displace older ones if there are too many. The first reference stays first, because
+    /// origin checks follow it.
+    /// </summary>
+    public ModelAliases Add(ModelAliases newer) =>
+        Create(Refs.Take(1).Concat(newer.Refs).Concat(Refs), newer.Names.Concat(Names));
+
+    /// <summary>Drops the names outside a curator's scope, which is a prefix of model names.</summary>
+    public ModelAliases LimitToScope(string scope) =>
+        Names.RemoveAll(name => !name.StartsWith(scope, StringComparison.Ordinal)) is var names
+        && names.Length == Names.Length ? this : Create(Refs, names);
+
+    /// <summary>Changes the time of every reference.</summary>
+    public ModelAliases WithTimes(Func<GitRef, long> getSeenMs) =>
+        Create(Refs.Select(one => one with { SeenMs = getSeenMs(one) }), Names);
+
+    private static ImmutableArray<T> Limit<T>(IEnumerable<T> items, Func<T, string> getName, int maxCharacters)
+    {
+        var total = 0;
+        return [.. items.TakeWhile(item => (total += getName(item).Length) <= maxCharacters)];
+    }
+}

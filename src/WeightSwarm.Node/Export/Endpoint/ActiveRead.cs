@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// One client's read of a byte range. Until it is disposed of, the slices that it still needs are not evicted.
+/// </summary>
+internal sealed class ActiveRead : IDisposable
+{
+    private readonly SwarmCoreWorkQueue _inbox;
+
+    public ActiveRead(SwarmCoreWorkQueue inbox, ServedModelFile file, ByteRange range)
+    {
+        (_inbox, File) = (inbox, file);
+        (FirstPiece, LastPiece) = (file.GetPieceAt(range.First), file.GetPieceAt(range.Last));
+        Slices = new SliceRead(Entry.ModelId, Entry.GetSliceIndex(FirstPiece), Entry.GetSliceIndex(LastPiece));
+        inbox.Post(new CoreInput.ReadStarted(Slices));
+    }
+
+    public ServedModelFile File { get; }
+
+    public Entry Entry => File.Content.Entry;
+
+    public int FirstPiece { get; }
+
+    public int LastPiece { get; }
+
+    /// <summary>The slices that the read still needs.</summary>
+    public SliceRead Slices { get; private set; }
+
+    /// <summary>The declared interest in the model, if the read has to fetch. Disposed of with the read.</summary>
+    public IDisposable? Interest { get; set; }
+
+    /// <summary>
+    /// Allows the slices before a piece to be evicted. Otherwise readers that have each received part of their files
+    /// could fill the donation and wait for each other.
+    /// </summary>
+    public void AdvanceTo(int piece)
+    {
+        var (before, first) = (Slices, Entry.GetSliceIndex(Math.Min(piece, LastPiece)));
+        if (first == before.FirstSlice) return;
+        Slices = before with { FirstSlice = first };
+        _inbox.Post(new CoreInput.ReadStarted(Slices));
+        _inbox.Post(new CoreInput.ReadEnded(before));
+    }
+
+    public void Dispose()
+    {
+        Interest?.Dispose();
+        _inbox.Post(new CoreInput.ReadEnded(Slices));
+    }
+}

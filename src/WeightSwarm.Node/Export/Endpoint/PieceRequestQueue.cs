@@ -1,0 +1,57 @@
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// Orders the pieces of one model that readers are waiting for, so that they share the bandwidth. The pieces that block
+/// a reader come first, in order of their first request, and the read-ahead of all readers follows in turns.
+/// Thread-safe.
+/// </summary>
+internal sealed class PieceRequestQueue
+{
+    // The pieces that are prioritised for all readers together, and the bounds for each reader.
+    private const int TotalWindow = 32, MinWindow = 2, MaxWindow = 16;
+
+    private readonly Lock _lock = new();
+    private readonly List<(int Piece, int End)> _readers = [];
+    // Kept until the piece arrives, so that a client which times out and retries does not lose its place.
+    private readonly Dictionary<int, long> _tickets = [];
+    private List<int> _order = [];
+    private long _lastTicket;
+
+    /// <summary>
+    /// Adds a reader that is blocked on <paramref name="piece"/> and will read on up to, but not including,
+    /// <paramref name="end"/>.
+    /// </summary>
+    public void Add(int piece, int end)
+    {
+        lock (_lock)
+        {
+            _readers.Add((piece, end));
+            _tickets.TryAdd(piece, ++_lastTicket);
+        }
+    }
+
+    /// <summary>Removes a reader that was added with the same arguments.</summary>
+    public void Remove(int piece, int end)
+    {
+        lock (_lock) _readers.Remove((piece, end));
+    }
+
+    /// <summary>
+    /// Returns the pieces to prioritise, most urgent first. Pieces from earlier results come last, because the engine
+    /// would otherwise keep their deadlines, which have passed.
+    /// </summary>
+    /// <param name="isPending">Whether a piece is being fetched and has not arrived.</param>
+    public IReadOnlyList<int> GetOrder(Func<int, bool> isPending)
+    {
+        lock (_lock)
+        {
+            foreach (var piece in _tickets.Keys.Where(p => !isPending(p) && !_readers.Exists(r => r.Piece == p)))
+                _tickets.Remove(piece);
+            var readers = _readers.OrderBy(reader => _tickets[reader.Piece]).ToList();
+            var window = Math.Clamp(TotalWindow / Math.Max(1, readers.Count), MinWindow, MaxWindow);
+            var wanted = Enumerable.Range(0, window).SelectMany(
+                ahead => readers.Where(r => r.Piece + ahead < r.End).Select(r => r.Piece + ahead));
+            return _order = [.. wanted.Concat(_order).Distinct().Where(isPending)];
+        }
+    }
+}

@@ -1,0 +1,60 @@
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Ollama's full name for a model: HOST/NAMESPACE/MODEL:TAG.</summary>
+internal sealed record OllamaModelName(string Host, string Namespace, string Model, string Tag)
+{
+    public const string DefaultTag = "latest";
+
+    private const string DefaultRegistry = "registry.ollama.ai", Library = "library", HubHost = "hf.co";
+    private const int MaxTagLength = 80;
+
+    /// <summary>Whether the model is in Ollama's own registry, or was created locally.</summary>
+    public bool IsInDefaultRegistry => Host == DefaultRegistry;
+
+    /// <summary>Whether the host is Ollama's own registry or a known public hub.</summary>
+    public bool IsPublic => IsInDefaultRegistry || PrivateModelDetector.IsPublicHost(Host);
+
+    /// <summary>The name as Ollama lists it, without the default host and namespace.</summary>
+    public string ShortName =>
+        !IsInDefaultRegistry ? ToString() : Namespace == Library ? $"{Model}:{Tag}" : $"{Namespace}/{Model}:{Tag}";
+
+    /// <summary>The manifest's path, relative to Ollama's model folder.</summary>
+    public string ManifestPath => $"manifests/{Host}/{Namespace}/{Model}/{Tag}";
+
+    /// <summary>
+    /// The catalogue's ORG/MODEL; empty if it would be invalid. Models in Ollama's own registry get an ORG that cannot
+    /// clash with Hugging Face.
+    /// </summary>
+    public string CatalogueName => ModelName.Parse(
+        $"{(!IsInDefaultRegistry ? Namespace : Namespace == Library ? "ollama" : $"ollama.{Namespace}")}/{Model}",
+        out _)?.ToString() ?? "";
+
+    /// <summary>The model's name without a trailing "-GGUF", with which its file names usually start.</summary>
+    public string Stem => Model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? Model[..^5] : Model;
+
+    /// <summary>Parses a full name. Returns null unless every part is safe in a path and in a command.</summary>
+    public static OllamaModelName? Parse(string text) =>
+        text.Split('/') is [var host, var space, var last] && last.Split(':') is [var model, var tag]
+            && host.Split(':').Concat([space, model, tag]).All(IsValidPart)
+            ? new OllamaModelName(host, space, model, tag) : null;
+
+    /// <summary>
+    /// Returns the name under which Ollama pulls a GGUF file of the Hugging Face model ORG/MODEL. The tag is the file
+    /// name without the model's name.
+    /// </summary>
+    public static OllamaModelName FromHubFile(string model, string file)
+    {
+        var slash = model.LastIndexOf('/');
+        var name = new OllamaModelName(HubHost, model[..Math.Max(slash, 0)], model[(slash + 1)..], DefaultTag);
+        var rest = Path.GetFileNameWithoutExtension(file);
+        if (rest.StartsWith(name.Stem, StringComparison.OrdinalIgnoreCase)) rest = rest[name.Stem.Length..];
+        var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsNameChar).Take(MaxTagLength));
+        return tag.Length > 0 ? name with { Tag = tag } : name;
+    }
+
+    public override string ToString() => $"{Host}/{Namespace}/{Model}:{Tag}";
+
+    private static bool IsValidPart(string part) => part is [not ('.' or '-'), ..] && part.All(IsNameChar);
+
+    private static bool IsNameChar(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
+}

@@ -1,0 +1,36 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>Keeps one download from a hub within its share of the rate limits, and counts it. Thread-safe.</summary>
+internal sealed class HubDownloadBandwidth(TrafficMeter meter, TimeProvider time) : IBandwidthConsumer
+{
+    // Small steps keep the measured rate steady at a low limit, and let the connections take turns.
+    private const int StepBytes = 8 << 10;
+
+    private readonly RelayRateLimiter _bucket = new(time);
+    private long _received;
+
+    /// <summary>Counts a received block, and returns when the limit allows the next one to be read.</summary>
+    public async Task ConsumeAsync(int bytes, CancellationToken cancellation)
+    {
+        while (bytes > 0)
+        {
+            var step = _bucket.Rate == 0 ? bytes : Math.Min(bytes, StepBytes);
+            Interlocked.Add(ref _received, step);
+            meter.AddHubBytes(step);
+            bytes -= step;
+            await _bucket.WaitAsync(step, RelayPriority.Gossip, cancellation);
+        }
+    }
+
+    public Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation) =>
+        Task.FromResult((0L, Interlocked.Read(ref _received)));
+
+    public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation)
+    {
+        _bucket.Rate = limits.Down;
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,169 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Looks a model up on a hub and starts its download. The lookup normally runs within the command's call. If the hub's
+/// rate limit applies, which lasts minutes, it becomes a job, and the download later takes over that job's number.
+/// </summary>
+internal sealed class HubLookupRunner(
+    DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadDonationChooser donations,
+    GitCommitCatalogueMatcher commits, SwarmCoreWorkQueue inbox, Clock clock)
+{
+    /// <summary>Looks a model up without starting a download. Cancelling the call ends its job, if any.</summary>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    internal async Task<(HuggingFaceAddPlan Plan, RelatedModels Related)> PreviewAsync(
+        HuggingFaceAddRequest request, CancellationToken cancellation)
+    {
+        HubLookupResult found;
+        try
+        {
+            found = await LookUpAsync(request, ThrowRateLimit, cancellation);
+        }
+        catch (HubRateLimitException limit)
+        {
+            var job = await StartLookupAsync(request, limit.Wait, isPreview: true, cancellation);
+            try
+            {
+                await job.Done.WaitAsync(cancellation);
+                found = job.Found!;
+            }
+            finally
+            {
+                await job.StopAsync(reason: null);
+                jobs.Forget(job);
+            }
+        }
+        return (found.Plan, await planner.GetRelatedAsync(found, cancellation));
+    }
+
+    /// <summary>
+    /// Looks a model up and starts its download, unless it is already preserved. If the lookup becomes a job,
+    /// <paramref name="watch"/> is called to report on it until it ends; cancelling the call does not stop it.
+    /// </summary>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    internal async Task<HubLookupResult> AddAsync(
+        HuggingFaceAddRequest request, Func<DownloadJob, Task> watch, CancellationToken cancellation)
+    {
+        try
+        {
+            var found = await LookUpAsync(request, ThrowRateLimit, cancellation);
+            await RemoveLookupsAsync(request, keep: null);
+            return await StartDownloadAsync(found, request, lookup: null, cancellation);
+        }
+        catch (HubRateLimitException limit)
+        {
+            var job = await StartLookupAsync(request, limit.Wait, isPreview: false, cancellation);
+            await RemoveLookupsAsync(request, keep: job);
+            await watch(job);
+            await job.Done;
+            return job.Found!;
+        }
+    }
+
+    private static Task ThrowRateLimit(TimeSpan wait, CancellationToken _) => throw new HubRateLimitException(wait);
+
+    private static StoredHubLookup ToStoredLookup(HuggingFaceAddRequest request) =>
+        new(request.Model, request.Revision, [.. request.Files]);
+
+    private static StoredDownloadJob CreateStoredJob(HuggingFaceAddPlan plan, HuggingFaceAddRequest request) => new(
+        0, plan.Name.ToString(), plan.Revision, plan.Choice.Hub.ToString(), plan.Licence, request.Copies, request.Force,
+        Guid.Empty, plan.Model.Bytes, 0);
+
+    private async Task<HubLookupResult> LookUpAsync(
+        HuggingFaceAddRequest request, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
+        CancellationToken cancellation)
+    {
+        var found = await planner.LookUpAsync(request, waitForRateLimit, cancellation);
+        if (!found.Plan.IsPreserved)
+            donations.Choose(CreateStoredJob(found.Plan, request), found.Plan.Model.Files, earlier: null);
+        return found;
+    }
+
+    private async Task<HubLookupResult> StartDownloadAsync(
+        HubLookupResult found, HuggingFaceAddRequest request, DownloadJob? lookup, CancellationToken cancellation)
+    {
+        var plan = await commits.RecordAsync(found.Plan, cancellation);
+        return found with
+        {
+            Plan = plan,
+            Download = plan is { IsPreserved: true, Known: not null } ? null : await jobs.StartAsync(
+                CreateStoredJob(plan, request).WithAccess(found.Access), plan.Model.Files,
+                folder => folder.Prepare(plan.Model), found.Access, lookup, cancellation),
+        };
+    }
+
+    private Task<DownloadJob> StartLookupAsync(
+        HuggingFaceAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
+    {
+        var choice = planner.Parse(request);
+        var access = new HubAccess(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
+        var wanted = new StoredDownloadJob(
+            0, choice.Model, choice.Revision, access.Hub, request.Licence, request.Copies, request.Force, Guid.Empty,
+            0, clock.Now.UnixMs)
+        { Lookup = ToStoredLookup(request) }.WithAccess(access);
+        return jobs.StartLookupAsync(
+            wanted, access, isPreview, (job, ended) => RunLookupAsync(job, request, wait, ended), cancellation);
+    }
+
+    /// <summary>Removes the lookup jobs that a repeated command replaces, for example with another mirror.</summary>
+    private async Task RemoveLookupsAsync(HuggingFaceAddRequest request, DownloadJob? keep)
+    {
+        var earlier = jobs.List().Where(job => !job.IsPreview && (keep is null || job.Number < keep.Number));
+        foreach (var job in earlier.Where(job => ToStoredLookup(request).IsSame(job.Stored.Lookup)))
+        {
+            await job.StopAsync(new ControlException(
+                ControlExit.Failure, "cancelled", $"a later 'add' has taken over {job.Stored.Model}"));
+            jobs.Forget(job);
+        }
+    }
+
+    /// <summary>Resumes a lookup job after a restart.</summary>
+    internal Task ResumeAsync(DownloadJob job, StoredHubLookup lookup, CancellationToken cancellation)
+    {
+        var stored = job.Stored;
+        var request = new HuggingFaceAddRequest(
+            lookup.Model, lookup.Revision, stored.Hub, Endpoint: "", lookup.Files, stored.Licence, stored.Copies,
+            stored.Force, Token: "")
+        { Proxy = job.Access.Proxy };
+        return RunLookupAsync(job, request, TimeSpan.Zero, cancellation);
+    }
+
+    private async Task RunLookupAsync(
+        DownloadJob job, HuggingFaceAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
+    {
+        job.Progress.StartPhase("resolving", 0);
+        if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
+        var found = await LookUpOnceInNetworkAsync();
+        job.Found = job.IsPreview ? found : await StartDownloadAsync(found, request, job, cancellation);
+        if (job.Found.Download is null)
+            jobs.SaveResult(
+                job, stored => stored with { Model = $"{found.Plan.Name}", Revision = found.Plan.Revision });
+
+        async Task<HubLookupResult> LookUpOnceInNetworkAsync()
+        {
+            // After a start, it takes a while to receive the charter from another node.
+            while (job.Access.IsRestored && !await inbox.QueryAsync(core => core?.Charter is not null, cancellation))
+            {
+                job.Progress.SetWaiting("this node has not received its network's rules yet");
+                await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
+            }
+            return await LookUpAsync(request, WaitAsync, cancellation);
+        }
+
+        async Task WaitAsync(TimeSpan wait, CancellationToken ended)
+        {
+            job.Progress.SetWaiting($"the rate limit of {job.Stored.Hub} is reached", clock.Time.GetLocalNow() + wait);
+            await Task.Delay(wait, clock.Time, ended);
+            job.Progress.SetWaiting("");
+        }
+    }
+
+    /// <summary>Ends a lookup that would have to wait within the command's call.</summary>
+    private sealed class HubRateLimitException(TimeSpan wait) : Exception("the hub's rate limit is reached")
+    {
+        public TimeSpan Wait => wait;
+    }
+}

@@ -1,0 +1,102 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>A model that was looked up on a hub.</summary>
+/// <param name="Plan">The files to add.</param>
+/// <param name="Access">The means that reached the hub; without the token if the hub rejected it.</param>
+internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubAccess Access)
+{
+    /// <summary>The job that downloads the model; null for a preview, or if the model is already preserved.</summary>
+    public DownloadJob? Download { get; init; }
+}
+
+/// <summary>Queries a hub and plans which of a model's files to add. Downloads no weights.</summary>
+internal sealed class HuggingFaceAddPlanner(
+    DaemonOptions options, LocalHttpPort web, DownloadOriginTracker origins, GitCommitCatalogueMatcher commits,
+    ModelAdder adder, Clock clock)
+{
+    private const long RefsTimeoutMs = 5_000;
+
+    /// <summary>Returns the hub and the model that a request names, without contacting the hub.</summary>
+    /// <exception cref="ControlException">The name is not a model, or this daemon may not contact the hub.</exception>
+    public HuggingFaceModelReference Parse(HuggingFaceAddRequest request) =>
+        HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Number)
+            .WithRevision(request.Revision);
+
+    /// <summary>Looks a model up. See <see cref="HuggingFaceClient.WaitForRateLimit"/> for the callback.</summary>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    public async Task<HubLookupResult> LookUpAsync(
+        HuggingFaceAddRequest request, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
+        CancellationToken cancellation)
+    {
+        var choice = Parse(request);
+        var access = new HubAccess(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
+        using var client = CreateClient(choice, access, waitForRateLimit);
+        using var refsClient = CreateRefsClient(choice, access, waitForRateLimit);
+        var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
+        var model = await reader.ReadAsync(cancellation);
+        if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
+        var plan = HuggingFaceAddPlan.Create(request, choice, model);
+        if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
+        plan = await commits.CompareAsync(plan, cancellation);
+        if (plan.Known is null)
+            await adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
+        return !client.IsTokenRejected ? new HubLookupResult(plan, access) : new HubLookupResult(
+            plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) },
+            access with { Token = "" });
+    }
+
+    /// <summary>Queries the hub for the other models that a planned model depends on.</summary>
+    public async Task<RelatedModels> GetRelatedAsync(HubLookupResult found, CancellationToken cancellation)
+    {
+        using var client = CreateClient(found.Plan.Choice, found.Access, waitForRateLimit: null);
+        return await new HuggingFaceDependencyReader(client, found.Plan.Choice.Hub, clock)
+            .ReadAsync(found.Plan.Model, cancellation);
+    }
+
+    /// <summary>
+    /// A hub describes a gated model to everyone, and refuses only its files. The model card and licence are public, so
+    /// this asks for the largest file.
+    /// </summary>
+    private static async Task CheckTermsAcceptedAsync(
+        HuggingFaceClient client, HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        if (Origin.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
+            return;
+        try
+        {
+            await client.CheckAccessAsync(
+                origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
+        }
+        catch (ControlException e) when (e.Code != "gated")
+        {
+            // The download retries other failures, and reports them.
+        }
+    }
+
+    // A user is waiting, so a request gets one short attempt. A rate limit is still waited out: without the branches,
+    // an old commit could become main.
+    private HuggingFaceClient CreateRefsClient(
+        HuggingFaceModelReference choice, HubAccess access, Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
+        new(
+            choice, access.Token, options.WithCallerProxy(access.Proxy),
+            () => origins.Timings with { OriginStallMs = RefsTimeoutMs }, clock)
+        {
+            MaxAttempts = 1,
+            WaitForRateLimit = waitForRateLimit,
+        };
+
+    private HuggingFaceClient CreateClient(
+        HuggingFaceModelReference choice, HubAccess access,
+        Func<TimeSpan, CancellationToken, Task>? waitForRateLimit) =>
+        new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => origins.Timings, clock)
+        {
+            WaitForRateLimit = waitForRateLimit,
+        };
+}

@@ -1,0 +1,39 @@
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>
+/// Selects the proxy for requests to a hub that the owner chose. The calling command's variables come first, then the
+/// configuration, then the daemon's own variables.
+/// </summary>
+public sealed record ProxySettings
+{
+    /// <summary>The variables of the command that made the request.</summary>
+    public ProxyVariables Caller { get; init; } = ProxyVariables.None;
+
+    /// <summary>The settings <c>hub.proxy</c> and <c>hub.no-proxy</c>.</summary>
+    public ProxyVariables Configured { get; init; } = ProxyVariables.None;
+
+    /// <summary>The variables that the daemon was started with.</summary>
+    public ProxyVariables Inherited { get; init; } = ProxyVariables.None;
+
+    /// <summary>Returns the proxy for a URL; null to connect directly, as always for this machine.</summary>
+    /// <exception cref="FormatException">The variable that applies is not a proxy's URL.</exception>
+    internal ProxyServer? Select(Uri url)
+    {
+        if (url.IsLoopback || Caller.Bypasses(url) || Configured.Bypasses(url)) return null;
+        if (Caller.GetProxyText(url).Length == 0 && Inherited.Bypasses(url)) return null;
+        var texts = new[] { Caller, Configured, Inherited }.Select(source => source.GetProxyText(url))
+            .Where(text => text.Length > 0).ToList();
+        if (texts.Count == 0) return null;
+        // The value is not quoted, because it may contain a password.
+        var proxy = ProxyServer.Parse(texts[0]) ?? throw new FormatException(
+            $"the proxy in {url.Scheme.ToUpperInvariant()}_PROXY or ALL_PROXY is not a valid URL: use the form " +
+            "http://HOST:PORT or socks5://HOST:PORT");
+        // A job stores its proxy without the password, which the daemon's own settings may have.
+        var withCredentials = texts.Select(ProxyServer.Parse)
+            .FirstOrDefault(other => other is { HasCredentials: true } && other.Address == proxy.Address);
+        return (withCredentials ?? proxy) with
+        {
+            IsConfigured = ProxyServer.Parse(Configured.GetProxyText(url))?.Address == proxy.Address,
+        };
+    }
+}

@@ -1,0 +1,115 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Notices;
+
+namespace WeightSwarm.IntegrationTests.Hubs;
+
+/// <summary>A model is found, and compared with its origin, under the names by which it was added.</summary>
+public sealed class ModelAliasTests
+{
+    private const string Model = "org/m";
+
+    [Fact]
+    public async Task BranchesAndFormerNames_LeadToTheRevisionThatWasAddedByThem()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var (first, second) = (CreateRepository(swarm, Model, 1), CreateRepository(swarm, Model, 2));
+        await using var hub = await HubUnderTest.StartAsync(first);
+        await swarm.DonateAsync(0, "100MB");
+        Task AddAsync(string name) => swarm[0].AskAsync("add", name, "--hub", hub.Url);
+        async Task<string?> FindAsync(string name) =>
+            (await swarm[0].AskAsync("show", name)).GetProperty("model").GetProperty("revision").GetString();
+
+        await AddAsync(Model);
+        hub.Add(second);
+        ServeBranch(hub, Model, first);
+        await AddAsync($"{Model}@{second.Commit}");
+        Assert.Equal(first.Commit, await FindAsync(Model));
+
+        ServeBranch(hub, Model, second);
+        hub.Renamed["was/m"] = Model;
+        await AddAsync("was/m");
+        Assert.Equal(second.Commit, await FindAsync("was/m@main"));
+
+        ServeBranch(hub, "revision/v1", first);
+        await AddAsync($"{Model}@v1");
+        Assert.Equal(first.Commit, await FindAsync($"{Model}@v1"));
+        Assert.Equal(second.Commit, await FindAsync(Model));
+
+        var reverted = first with { Commit = new string('c', 40) };
+        hub.Add(reverted);
+        ServeBranch(hub, Model, reverted);
+        await AddAsync(Model);
+        Assert.Equal(first.Commit, await FindAsync(Model));
+    }
+
+    [Fact]
+    public async Task Restore_ChoosesTheSelectionThatHasTheFiles()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        ModelFolder.Write(swarm.At("hub"), "a.bin", 20_000, seed: 1);
+        ModelFolder.Write(swarm.At("hub"), "b.bin", 30_000, seed: 2);
+        var token = $"{{\"note\": \"hf_{new string('k', 34)}\"}}";
+        await File.WriteAllTextAsync(swarm.At("hub/config.json"), token);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository(Model, swarm.At("hub")));
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--files", "a.bin");
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--files", "b.bin", "--files", "config.json");
+
+        await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "a.bin");
+        await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "*.json");
+
+        Assert.Equal(["a.bin", "config.json"], Directory.GetFiles(swarm.At("out")).Select(Path.GetFileName).Order());
+        (await swarm[0].RunAsync("restore", Model, swarm.At("out"), "--files", "*.bin")).Failed(2, "ambiguous", Model);
+        (await swarm[0].RunAsync("restore", $"{Model}:Q4_0", swarm.At("out"))).Failed(3, "no-such-file", "Q4_0");
+    }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public async Task BranchAndAlwaysGatedModel_AreUnchanged_UntilTheyAreRemoved()
+    {
+        await using var swarm = await Swarm.StartAsync(
+            nodes: 1, copies: 1, start: new DaemonStart { Options = ["--local-origins"] });
+        var (branch, gated) =
+            (CreateRepository(swarm, Model, 1), CreateRepository(swarm, "org/gated", 2) with { IsGated = true });
+        await using var hub = await HubUnderTest.StartAsync(branch, gated);
+        ServeBranch(hub, "revision/step1000", branch);
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("add", $"{Model}@step1000", "--hub", hub.Url);
+        await swarm.AddAsync(0, gated.Folder, gated.Name, "--origin", $"{hub.Url}/org/gated/resolve/{gated.Commit}/");
+        hub.Add(CreateRepository(swarm, Model, 3));
+        var changed = DateTimeOffset.UtcNow;
+
+        await swarm.UntilAsync(
+            async () => await GetOriginAsync(swarm, Model) is { ValueKind: JsonValueKind.Object } origin
+                && origin.GetProperty("looked_at").GetDateTimeOffset() > changed
+                && (await GetOriginAsync(swarm, gated.Name)).ValueKind == JsonValueKind.Object,
+            "both origins to be checked", Model);
+        foreach (var name in new[] { Model, gated.Name })
+            Assert.Equal("there", (await GetOriginAsync(swarm, name)).GetProperty("state").GetString());
+
+        await using var chat = await WebhookSink.StartAsync();
+        await swarm[0].AskAsync("notify", "add", chat.Address);
+        hub.Remove(gated.Name);
+        await swarm.UntilAsync(
+            () => Task.FromResult(chat.ReportedProblems.Contains("origin-changed")), "a notification", gated.Name);
+    }
+
+    private static async Task<JsonElement> GetOriginAsync(Swarm swarm, string model) =>
+        (await swarm[0].RunAsync("health", model)).Json.GetProperty("models")[0].GetProperty("origin");
+
+    private static void ServeBranch(HubUnderTest hub, string page, HubRepository head) =>
+        hub.Misbehave = async request =>
+        {
+            var path = request.Context.Request.Path.Value!;
+            if (path.EndsWith($"/{page}", StringComparison.Ordinal))
+                await request.Response.WriteAsJsonAsync(head.GetInfo());
+            else if (path.EndsWith($"/tree/{head.Commit}", StringComparison.Ordinal))
+                await request.Response.WriteAsJsonAsync(head.Paths.Select(head.GetEntry));
+            return request.Response.HasStarted;
+        };
+
+    private static HubRepository CreateRepository(Swarm swarm, string name, int seed) =>
+        new(name, ModelFolder.Create(swarm.At($"hub{seed}"), seed, shards: 1, 200_000));
+}
