@@ -198,7 +198,7 @@ internal sealed class DownloadJobRunner(
             model.Files.Length > 1);
         using var check = new DownloadVerifier(store.Ingest, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
-        var share = new HubDownloadBandwidth(traffic, clock.Time);
+        var share = new HubDownloadBandwidth(traffic.AddHubBytes, clock.Time);
         var source = new HubRangeFetcher(
             new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
             origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),

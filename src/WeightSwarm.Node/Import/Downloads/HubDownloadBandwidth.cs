@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Tunnels;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Keeps one download from a hub within its share of the rate limits, and counts it. Thread-safe.</summary>
-internal sealed class HubDownloadBandwidth(TrafficMeter meter, TimeProvider time) : IBandwidthConsumer
+internal sealed class HubDownloadBandwidth(Action<long> onCounted, TimeProvider time) : IBandwidthConsumer
 {
     // Small steps keep the measured rate steady at a low limit, and let the connections take turns.
     private const int StepBytes = 8 << 10;
@@ -15,13 +15,20 @@ internal sealed class HubDownloadBandwidth(TrafficMeter meter, TimeProvider time
     /// <summary>Counts a received block, and returns when the limit allows the next one to be read.</summary>
     public async Task ConsumeAsync(int bytes, CancellationToken cancellation)
     {
-        while (bytes > 0)
+        try
         {
-            var step = _bucket.Rate == 0 ? bytes : Math.Min(bytes, StepBytes);
-            Interlocked.Add(ref _received, step);
-            meter.AddHubBytes(step);
-            bytes -= step;
-            await _bucket.WaitAsync(step, RelayPriority.Gossip, cancellation);
+            while (bytes > 0)
+            {
+                var step = _bucket.Rate == 0 ? bytes : Math.Min(bytes, StepBytes);
+                Count(step);
+                bytes -= step;
+                await _bucket.WaitAsync(step, RelayPriority.Gossip, cancellation);
+            }
+        }
+        finally
+        {
+            // A pause cancels the wait, but the rest of the block has arrived too.
+            Count(bytes);
         }
     }
 
@@ -32,5 +39,11 @@ internal sealed class HubDownloadBandwidth(TrafficMeter meter, TimeProvider time
     {
         _bucket.Rate = limits.Down;
         return Task.CompletedTask;
+    }
+
+    private void Count(int bytes)
+    {
+        Interlocked.Add(ref _received, bytes);
+        onCounted(bytes);
     }
 }
