@@ -1,5 +1,6 @@
 using Tomlyn.Parsing;
 using Tomlyn.Syntax;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
 
@@ -81,8 +82,9 @@ internal sealed class ConfigFile
             // causes an error on the next line.
             var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
             var isNew = _badLines.Add(line + 1);
-            if (isNew && !(_badLines.Contains(line) && TomlErrorExplainer.IsOpenSection(lines[line - 1])))
-                AddFault(line + 1, lines[line].Trim(), TomlErrorExplainer.Explain(lines[line], message.Message));
+            if (!isNew || _badLines.Contains(line) && TomlErrorExplainer.IsOpenSection(lines[line - 1])) continue;
+            var shown = UrlPasswords.Mask(lines[line]);
+            AddFault(line + 1, shown.Trim(), TomlErrorExplainer.Explain(shown, message.Message));
         }
         foreach (var pair in document.KeyValues) AddEntries("", -1, pair);
         var counts = new Dictionary<string, int>(StringComparer.Ordinal);

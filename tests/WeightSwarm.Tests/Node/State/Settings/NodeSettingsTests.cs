@@ -134,6 +134,18 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("proxy = http://me:s3cret@proxy.example:3128")]
+    [InlineData("proxy: http://me:s3cret@proxy.example:3128")]
+    [InlineData("proxy = \"http://me:s3cret@proxy.example:3128")]
+    public void InvalidLine_IsShownWithoutThePasswordInItsUrl(string line)
+    {
+        Write($"[hub]\n{line}\n");
+        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Faults);
+        Assert.Contains("http://me:***@proxy.example:3128", fault.Problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", fault.Value, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("\n", "utf-8", false)]
     [InlineData("\r\n", "utf-8", true)]
     [InlineData("\r", "utf-8", false)]
