@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Hubs;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
@@ -136,6 +137,31 @@ public sealed class MixedVersionTests
             Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
         await swarm[0].KillAsync();
         await old.AssertRestoresAsync(Added, original);
+    }
+
+    [Fact]
+    public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem()
+    {
+        const string FormerName = "was/model";
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Release) });
+        var old = swarm[1];
+        await swarm.JoinAsync([old]);
+        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository(Model, original));
+        hub.Renamed[FormerName] = Model;
+        await swarm.DonateAsync(0, "50MB");
+        await swarm.DonateAsync(1, "50MB");
+        await swarm[0].AskAsync("add", FormerName, "--hub", hub.Url);
+        await swarm.WaitForCopyCountAsync(old, Model, 2);
+        await swarm[0].KillAsync();
+
+        await swarm.AddNodesAsync(1);
+        await old.InviteAsync(swarm[2]);
+
+        await swarm.UntilAsync(
+            async () => (await swarm[2].RunAsync("show", $"{FormerName}@main")).ExitCode == 0, "the aliases to arrive");
+        await swarm[2].AssertRestoresAsync(FormerName, original);
     }
 
     private static async Task<string> ReplicateAsync(Swarm swarm)
