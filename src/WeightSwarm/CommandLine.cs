@@ -38,9 +38,11 @@ internal sealed class CommandLine
     /// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
     public CommandLine(Terminal terminal, HostMachine machine, DaemonRunner? daemon)
     {
-        _terminal = terminal;
+        (_terminal, Machine) = (terminal, machine);
         _commands = new CliCommandFactory(this, machine, daemon);
     }
+
+    public HostMachine Machine { get; }
 
     public RootCommand Root => field ??= CreateRoot(_commands.All);
 
@@ -55,7 +57,8 @@ internal sealed class CommandLine
         var parsed = Parse(args);
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
             return (int)Report(
-                new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"));
+                new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"),
+                _terminal);
         var configuration = new InvocationConfiguration
         {
             Output = _terminal.Out,
@@ -72,30 +75,42 @@ internal sealed class CommandLine
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
+            var terminal = _terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state)) };
             var session = new Session(
-                _terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
+                terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
             {
                 return (int)await run(options(parsed), session);
             }
             catch (CliException e)
             {
-                return (int)Report(e, json);
+                return (int)Report(e, json, terminal);
             }
             catch (Exception e) when (IsInterruption(e, cancellation))
             {
                 var next = session.AfterInterrupt is { Length: > 0 } after ? $": {after}" : "";
-                return (int)Report(new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json);
+                return (int)Report(
+                    new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json, terminal);
             }
             catch (RpcException e)
             {
-                return (int)Report(DaemonErrorMapper.From(e), json);
+                return (int)Report(DaemonErrorMapper.From(e), json, terminal);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json);
+                return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json, terminal);
             }
         });
+
+    private SuggestedCommands CreateSuggestedCommands(string? state) =>
+        new(word => _commands.CreateNamed([word]).Any())
+        {
+            UsesSudo = Session.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
+            ProgramPath = _terminal.ErrorIsTerminal ? _terminal.FindProgramPath() : null,
+            State = string.IsNullOrEmpty(state) ? null : Path.GetFullPath(state),
+            StateFromEnvironment = _terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
+                ? Path.GetFullPath(named) : null,
+        };
 
     private RootCommand CreateRoot(IEnumerable<Command> commands)
     {
@@ -124,16 +139,16 @@ internal sealed class CommandLine
     private static bool IsInterruption(Exception e, CancellationToken cancellation) =>
         cancellation.IsCancellationRequested && e is (OperationCanceledException or RpcException);
 
-    private ExitCode Report(CliException error, bool json)
+    private static ExitCode Report(CliException error, bool json, Terminal terminal)
     {
-        if (json) JsonOutput.WriteError(_terminal.Error, error.Code, error.Message, error.Details);
+        if (json) JsonOutput.WriteError(terminal.Error, error.Code, error.Message, error.Details);
         else
         {
-            var text = _terminal.CreateErrorOutput();
+            var text = terminal.CreateErrorOutput();
             text.Line($"weightswarm: {error.Message}");
             foreach (var detail in error.Details) text.Line($"  {detail}");
         }
-        _terminal.Error.Flush();
+        terminal.Error.Flush();
         return error.ExitCode;
     }
 }

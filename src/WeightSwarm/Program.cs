@@ -22,10 +22,16 @@ var terminal = new Terminal
     Width = () => Console.WindowWidth,
     Environment = Environment.GetEnvironmentVariable,
     Clock = TimeProvider.System,
+    FindProgramPath = FindProgramPath,
 };
 return await new CommandLine(terminal, HostMachine.Current, DaemonHost.RunAsync).RunAsync(args, stop.Token);
 
 TextWriter CreateWriter(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
+
+// An unpacked archive is run by its path. Under `dotnet`, the process is not the program.
+static string? FindProgramPath() => Path.GetFileName(Environment.ProcessPath) == "weightswarm"
+    && !(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+        .Any(folder => File.Exists(Path.Combine(folder, "weightswarm"))) ? Environment.ProcessPath : null;
 
 void Stop(PosixSignalContext signal)
 {

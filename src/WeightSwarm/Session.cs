@@ -24,6 +24,13 @@ internal sealed class Session(
 
     public static bool IsRoot => Environment.IsPrivilegedProcess;
 
+    /// <summary>The user who ran the command through sudo; null if it does not run under sudo.</summary>
+    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
+    public SudoCaller? Caller => field ??= SudoCaller.Find(terminal.Environment, IsRoot);
+
+    /// <summary>The environment of the person at the keyboard, in which their token, caches and desktop are.</summary>
+    public Func<string, string?> CallerEnvironment => Caller is { } caller ? caller.GetVariable : terminal.Environment;
+
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
     public string StateFolder => StateFolderResolver.Resolve(stateOption, terminal.Environment, IsRoot);
 
@@ -60,6 +67,15 @@ internal sealed class Session(
             output.WriteHiddenColumns();
         }
         terminal.Out.Flush();
+    }
+
+    /// <summary>Asks a yes-or-no question on stderr. Enter gives the default, and the end of input means no.</summary>
+    public bool Confirm(string question, bool byDefault)
+    {
+        terminal.Error.Write($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ");
+        terminal.Error.Flush();
+        var answer = terminal.In.ReadLine()?.Trim().ToLowerInvariant();
+        return answer is "y" or "yes" || byDefault && answer is "";
     }
 
     /// <summary>Prints a hint on stderr, except with <c>--json</c>.</summary>

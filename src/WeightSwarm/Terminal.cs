@@ -31,14 +31,21 @@ internal sealed record Terminal
 
     public required TimeProvider Clock { get; init; }
 
+    /// <summary>The path by which this program was run, if the shell does not find it by name.</summary>
+    public Func<string?> FindProgramPath { get; init; } = () => null;
+
+    /// <summary>Completes the commands that messages suggest; null leaves them as they are.</summary>
+    public SuggestedCommands? Commands { get; init; }
+
     /// <summary>Whether colour is disabled by a non-empty NO_COLOR variable (https://no-color.org).</summary>
     public bool NoColour => !string.IsNullOrEmpty(Environment("NO_COLOR")) || Environment("TERM") == "dumb";
 
     /// <summary>Creates a text writer for stdout. Wide tables show all columns, whatever the terminal width.</summary>
     public TextOutput CreateOutput(bool isWide) =>
-        new(Out, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal)) { IsWide = isWide };
+        new(Out, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal)) { IsWide = isWide, Commands = Commands };
 
-    public TextOutput CreateErrorOutput() => new(Error, colour: false, GetWrapWidth(ErrorIsTerminal));
+    public TextOutput CreateErrorOutput() =>
+        new(Error, colour: false, GetWrapWidth(ErrorIsTerminal)) { Commands = Commands };
 
     private int GetWrapWidth(bool isTerminal) => isTerminal ? Columns : int.MaxValue;
 }

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -103,17 +104,23 @@ internal static class AddCommand
                 DryRun = parsed.GetValue(dryRun),
                 Yes = parsed.GetValue(yes),
             };
-        }, RunAsync);
+        }, (options, session) => RunAsync(options, session, commandLine.Machine));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
     {
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw new CliException(
                 ExitCode.Usage, "usage",
                 $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
+        return await new ServiceFolderOpener(session, machine, options is { Yes: true, DryRun: false })
+            .ReadAsync(options.Path, () => AddPathAsync(options, session));
+    }
+
+    private static async Task<ExitCode> AddPathAsync(Options options, Session session)
+    {
         using var daemon = await session.ConnectAsync();
         var shouldConfirm = ShouldConfirm(options, session);
         // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
@@ -185,12 +192,7 @@ internal static class AddCommand
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
-    public static bool AskYesNo(Session session, string question)
-    {
-        session.Terminal.Error.Write(question + " [y/N] ");
-        session.Terminal.Error.Flush();
-        return (session.Terminal.In.ReadLine()?.Trim() ?? "").ToLowerInvariant() is "y" or "yes";
-    }
+    public static bool AskYesNo(Session session, string question) => session.Confirm(question, byDefault: false);
 
     private static Task<AddResult> AddAsync(DaemonConnection daemon, Session session, Options options, string path) =>
         FollowAsync(session, () => daemon.Client.Add(CreateRequest(options, path), daemon.Streaming()));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Runtime;
@@ -12,6 +13,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>adopt</c>: finds models that other programs store on this machine and shares them in place.</summary>
 internal static class AdoptCommand
 {
+    private const string NamedFolder = "folder";
+
     /// <param name="Models">Model names or folders to search; empty for all models found.</param>
     /// <param name="Scan">Only list the models.</param>
     /// <param name="Yes">Do not ask for confirmation.</param>
@@ -46,11 +49,11 @@ internal static class AdoptCommand
         };
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(models) ?? [], parsed.GetValue(scan), parsed.GetValue(yes),
-            parsed.GetValue(licence) ?? ""), RunAsync);
+            parsed.GetValue(licence) ?? ""), (options, session) => RunAsync(options, session, commandLine.Machine));
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    private static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
     {
         if (options.Licence.Length > 0 && LicenceNameParser.Parse(options.Licence) is { Licence: null } invalid)
             throw new CliException(ExitCode.Usage, "unknown-licence", invalid.Reason);
@@ -65,10 +68,13 @@ internal static class AdoptCommand
         var skipped = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
         foreach (var row in skipped) session.PrintHint(row.SkipNotice);
-        var (wanted, skipCode) = SelectModels(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
+        var opener = new ServiceFolderOpener(session, machine, options.Yes);
+        var (wanted, skipCode) = SelectModels(
+            rows.RemoveRange(skipped), options, survey.PrivateNetwork, opener.CanOffer, session);
         if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
             skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
+        if (opener.CanOffer) await opener.OpenForReadingAsync(ListUnreadable(wanted));
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? skipCode : code;
@@ -76,15 +82,29 @@ internal static class AdoptCommand
 
     private static List<ExternalToolModelFolder> GetStores(Session session, string[] folders)
     {
-        var environment = session.Terminal.Environment;
-        return folders.Select(folder => new ExternalToolModelFolder("folder", folder))
-            .Concat(KnownModelFolders.List(environment, InvokingUserHome.Find(environment, Session.IsRoot))).ToList();
+        var environment = session.CallerEnvironment;
+        return folders.Select(folder => new ExternalToolModelFolder(NamedFolder, folder))
+            .Concat(KnownModelFolders.List(environment, environment("HOME") ?? "")).ToList();
     }
+
+    /// <summary>
+    /// Lists the folders that the service cannot read, with the files needed there. A program's whole cache is listed,
+    /// because later models will be stored there too; a folder that the user named may contain much else.
+    /// </summary>
+    private static IEnumerable<(string, IEnumerable<string>?)> ListUnreadable(
+        IEnumerable<LocalModelSharingCandidate> rows) =>
+        rows.Where(row => row.Status.Unreadable.Length > 0).Select(row => row.Model)
+            .SelectMany(model => model.Files.Select(file => (File: file.FullPath, Folder:
+                model.Store.Tool != NamedFolder ? model.Store.Path
+                : Directory.Exists(model.Path) && ServicePathRules.IsWithin(file.FullPath, model.Path) ? model.Path
+                : file.FullPath)))
+            .GroupBy(needed => needed.Folder, needed => needed.File)
+            .Select(folder => (folder.Key, (IEnumerable<string>?)folder));
 
     private static async Task<SurveyReply> SurveyAsync(
         DaemonConnection daemon, DiscoveredModelSelection selection, Options options, Session session)
     {
-        var environment = session.Terminal.Environment;
+        var environment = session.CallerEnvironment;
         var proxy = ProxyVariables.FromEnvironment(environment);
         var request = new SurveyRequest
         {
@@ -98,7 +118,7 @@ internal static class AdoptCommand
             foreach (var model in request.Models) model.OllamaSetup = null;
         // A token sends every new model's name to Hugging Face, so use it only before publishing unnamed models.
         if (!options.Scan && !selection.Models.All(selection.IsNamed))
-            request.Token = HuggingFaceTokenFinder.Find(environment, isOtherHub: false);
+            request.Token = HuggingFaceTokenFinder.Find(session, isOtherHub: false);
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 
@@ -109,7 +129,8 @@ internal static class AdoptCommand
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
     private static (ImmutableArray<LocalModelSharingCandidate> Rows, ExitCode Code) SelectModels(
-        ImmutableArray<LocalModelSharingCandidate> rows, Options options, bool isPrivateNetwork, Session session)
+        ImmutableArray<LocalModelSharingCandidate> rows, Options options, bool isPrivateNetwork, bool canOpen,
+        Session session)
     {
         var isNamed = options.Models.Length > 0;
         var shouldAsk = session.CanAsk && !options.Yes;
@@ -125,7 +146,7 @@ internal static class AdoptCommand
         foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
         rows = rows.RemoveRange(unknown);
         if (!shouldAsk) return (rows, ExitCode.Ok);
-        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0).ToList();
+        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0 && !canOpen).ToList();
         foreach (var same in unreadable.GroupBy(row => row.Status.Unreadable))
             session.PrintMessage($"{string.Join(", ", same.Select(row => row.Title).Distinct())}: {same.Key}");
         rows = rows.RemoveRange(unreadable);

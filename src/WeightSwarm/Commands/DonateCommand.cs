@@ -1,5 +1,5 @@
-using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -12,7 +12,8 @@ internal static class DonateCommand
     /// <param name="DeadlineS">Seconds until excess slices are deleted without waiting for handover; 0 for
     /// never.</param>
     /// <param name="TakeOver">Adopt the folder of a node that no longer exists.</param>
-    internal sealed record Options(DonateArguments? Size, ulong DeadlineS, bool TakeOver);
+    /// <param name="Yes">Open the folder to the service without asking.</param>
+    internal sealed record Options(DonateArguments? Size, ulong DeadlineS, bool TakeOver, bool Yes);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -31,9 +32,13 @@ internal static class DonateCommand
         var last = new Argument<string>("LAST") { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         var deadline = CommonOptions.Deadline();
         var takeOver = CreateTakeOverOption();
+        var yes = new Option<bool>("--yes", "-y")
+        {
+            Description = "Under sudo, open PATH to the system service without asking",
+        };
         var command = new Command("donate", "Donate disk space, resize a donation, or take it back")
         {
-            size, path, last, deadline, takeOver,
+            size, path, last, deadline, takeOver, yes,
         };
         command.Validators.Add(result =>
         {
@@ -50,14 +55,14 @@ internal static class DonateCommand
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(size) is { } given
                 ? DonateArguments.Parse(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
-            parsed.GetValue(deadline), parsed.GetValue(takeOver)), RunAsync);
+            parsed.GetValue(deadline), parsed.GetValue(takeOver), parsed.GetValue(yes)),
+            (options, session) => RunAsync(options, session, commandLine.Machine));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
     {
-        using var daemon = await session.ConnectAsync();
-        if (options.Size is not { } size) return await ShowAsync(daemon, session);
+        if (options.Size is not { } size) return await ShowAsync(session);
         var request = new DonateRequest
         {
             Bytes = size.Bytes,
@@ -66,12 +71,21 @@ internal static class DonateCommand
             DeadlineS = options.DeadlineS,
             TakeOver = options.TakeOver,
         };
-        session.BeginChange("weightswarm donations");
-        // Importing the metadata of a large disk can take longer than the usual timeout.
-        var call = options.TakeOver ? daemon.Streaming() : daemon.Unary();
-        DonatedFolderReport.Print("donate", session, await daemon.Client.DonateAsync(request, call));
+        DonatedFolderReport.Print("donate", session, await DonateAsync(request, options.Yes, session, machine));
         return ExitCode.Ok;
     }
+
+    /// <summary>Donates a folder. If the sandboxed service cannot write there, offers to open it first.</summary>
+    public static Task<DonationsReply> DonateAsync(
+        DonateRequest request, bool yes, Session session, HostMachine machine) =>
+        new ServiceFolderOpener(session, machine, yes).WriteAsync(request.Path, async folder =>
+        {
+            using var daemon = await session.ConnectAsync();
+            session.BeginChange("weightswarm donations");
+            // Importing the metadata of a large disk can take longer than the usual timeout.
+            var call = request.TakeOver ? daemon.Streaming() : daemon.Unary();
+            return await daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call);
+        });
 
     private static Option<bool> CreateTakeOverOption() => new("--take-over")
     {
@@ -79,8 +93,9 @@ internal static class DonateCommand
         Arity = ArgumentArity.Zero,
     };
 
-    private static async Task<ExitCode> ShowAsync(DaemonConnection daemon, Session session)
+    private static async Task<ExitCode> ShowAsync(Session session)
     {
+        using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
         DonatedFolderReport.Print("donate", session, reply);
         if (reply.Donations.Count == 0) return ExitCode.Ok;

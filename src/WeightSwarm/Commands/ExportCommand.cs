@@ -94,8 +94,8 @@ internal static class ExportCommand
 
     private static string GetDefaultFolder(string tool, Session session)
     {
-        var environment = session.Terminal.Environment;
-        return KnownModelFolders.FindActive(tool, environment, InvokingUserHome.Find(environment, Session.IsRoot))
+        var environment = session.CallerEnvironment;
+        return KnownModelFolders.FindActive(tool, environment, environment("HOME") ?? "")
             ?? throw new CliException(
                 ExitCode.Usage, "no-home",
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
@@ -105,9 +105,7 @@ internal static class ExportCommand
         ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
         Session session)
     {
-        using var tree =
-            new ExportFolderTree(
-                Session.IsRoot ? RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment) : 0);
+        using var tree = new ExportFolderTree(session.Caller?.Id ?? 0);
         var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
         return new ExternalToolModelWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }

@@ -56,7 +56,7 @@ internal static class HuggingFaceAddRunner
     {
         using var daemon = await session.ConnectAsync();
         var requests = options.Models
-            .Select(model => CreateRequest(options, model, session.Terminal.Environment)).ToList();
+            .Select(model => CreateRequest(options, model, session)).ToList();
         var asks = AddCommand.ShouldConfirm(options, session);
         if (options.DryRun || asks || options.WithNeeded)
         {
@@ -78,7 +78,7 @@ internal static class HuggingFaceAddRunner
     public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
-        return CreateRequest(own with { Files = [] }, model, session.Terminal.Environment);
+        return CreateRequest(own with { Files = [] }, model, session);
     }
 
     /// <summary>
@@ -199,7 +199,7 @@ internal static class HuggingFaceAddRunner
     }
 
     private static AddRequest CreateRequest(
-        AddCommand.Options options, string model, Func<string, string?> environment)
+        AddCommand.Options options, string model, Session session)
     {
         var isTorrent = TorrentArgument.IsTorrent(model);
         var unsupported = options.Origin.Length > 0 ? "--origin"
@@ -225,6 +225,7 @@ internal static class HuggingFaceAddRunner
                 Force = options.Force,
                 FromTorrent = TorrentArgument.ToSource(model),
             };
+        var environment = session.CallerEnvironment;
         var proxy = ProxyVariables.FromEnvironment(environment);
         return new AddRequest
         {
@@ -240,7 +241,7 @@ internal static class HuggingFaceAddRunner
                 Hub = options.Hub,
                 Endpoint = environment("HF_ENDPOINT") ?? "",
                 Files = { options.Files },
-                Token = HuggingFaceTokenFinder.Find(environment, options.Hub.Length > 0),
+                Token = HuggingFaceTokenFinder.Find(session, options.Hub.Length > 0),
                 Proxy = proxy == ProxyVariables.None ? null
                     : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
             },

@@ -42,9 +42,7 @@ internal static class OfflineDiskCommands
         var (result, missing) = await RunAsync(session, warnings, report =>
             RestoreFromDisksHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
         if (Directory.Exists(request.Folder))
-            restored?.TransferOwnership(
-                result.Made, FileOwner.CurrentUserId,
-                RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment));
+            restored?.TransferOwnership(result.Made, FileOwner.CurrentUserId, session.Caller?.Id ?? 0);
         if (missing.Count > 0) throw OfflineDiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
         result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
         return result;

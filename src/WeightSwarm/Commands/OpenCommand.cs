@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -9,6 +10,14 @@ internal static class OpenCommand
     // Run in the background and discard the output: the browser may not return until it is closed.
     private const string LaunchScript =
         "command -v xdg-open >/dev/null || exit 1; xdg-open \"$1\" >/dev/null 2>&1 </dev/null &";
+
+    // What a browser needs to find its desktop session. Arguments are visible to all users, so no others are passed.
+    private static readonly string[] _desktopVariables =
+    [
+        "HOME", "USER", "LOGNAME", "PATH", "LANG", "BROWSER", "DISPLAY", "XAUTHORITY", "WAYLAND_DISPLAY",
+        "DBUS_SESSION_BUS_ADDRESS", "XDG_RUNTIME_DIR", "XDG_CURRENT_DESKTOP", "XDG_SESSION_TYPE", "XDG_CONFIG_HOME",
+        "XDG_CONFIG_DIRS", "XDG_DATA_HOME", "XDG_DATA_DIRS", "KDE_SESSION_VERSION",
+    ];
 
     internal sealed record Options(bool PrintOnly);
 
@@ -28,15 +37,35 @@ internal static class OpenCommand
         var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest(), daemon.Unary());
         session.Print("open", json => json.WriteString("address", reply.Address), text => text.Line(reply.Address));
         if (options.PrintOnly || session.Json) return ExitCode.Ok;
-        if (GetForwardCommand(session.Terminal.Environment, reply.Port) is { } forward)
+        if (GetForwardCommand(session.CallerEnvironment, reply.Port) is { } forward)
             session.PrintHint(
                 $"You are connected over ssh. Run `{forward}` on your own computer, then open the link there.");
-        else if (!machine.IsRoot && WriteRedirectPage(reply.Address, session.Terminal.Environment) is { } page
-            && (await machine.Run("sh", ["-c", LaunchScript, "sh", page], session.Cancellation)).Code == 0)
-            session.PrintHint("Opening it in your browser.");
+        else if (await LaunchAsync(reply.Address, session, machine)) session.PrintHint("Opening it in your browser.");
         else session.PrintHint("Open this link in a browser on this machine.");
         session.PrintHint("The link works once, within ten minutes; anyone who has it can control this node.");
         return ExitCode.Ok;
+    }
+
+    /// <summary>Starts a browser, under sudo as the caller and never as root. Returns whether it did.</summary>
+    private static async Task<bool> LaunchAsync(string address, Session session, HostMachine machine)
+    {
+        var environment = session.CallerEnvironment;
+        if (!machine.IsRoot)
+            return WriteRedirectPage(address, environment) is { } own
+                && (await machine.Run("sh", ["-c", LaunchScript, "sh", own], session.Cancellation)).Code == 0;
+        if (session.Caller is not { User: var user }) return false;
+        // Read first, because the caller may not read the environment of sudo.
+        var desktop = _desktopVariables.Where(name => environment(name) is not null)
+            .ToDictionary(name => name, name => environment(name)!);
+        if (FileUserImpersonation.Run(user, () => WriteRedirectPage(address, desktop.GetValueOrDefault))
+            is not { } page) return false;
+        return (await machine.Run("setpriv",
+        [
+            $"--reuid={user.Id}", $"--regid={user.Groups[0]}", $"--groups={string.Join(',', user.Groups)}",
+            // A session of its own, because sudo closes its terminal when this command ends.
+            "setsid", "--wait", "env", "--ignore-environment", .. desktop.Select(pair => $"{pair.Key}={pair.Value}"),
+            "/bin/sh", "-c", LaunchScript, "sh", page,
+        ], session.Cancellation)).Code == 0;
     }
 
     /// <summary>

@@ -53,8 +53,7 @@ internal static class RestoreCommand
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
                 "that `weightswarm limits` shows.");
         restored?.TransferOwnership(
-            result.Made, FileOwner.GetUserId(daemon.SocketPath),
-            RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment));
+            result.Made, FileOwner.GetUserId(daemon.SocketPath), session.Caller?.Id ?? 0);
         if (options.Verify) return RestoreVerifyReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Linux;
+
 namespace WeightSwarm.Cli.Connection;
 
 /// <summary>Finds the user's Hugging Face token in the places that the official clients use.</summary>
@@ -5,11 +7,23 @@ internal static class HuggingFaceTokenFinder
 {
     private const int MaxFileBytes = 4096;
 
-    /// <summary>Returns the token, or empty. Ignores the token file if the server is not Hugging Face's own.</summary>
-    public static string Find(Func<string, string?> environment, bool isOtherHub)
+    /// <summary>
+    /// Returns the token, or empty. Under sudo, that is the caller's or else root's. Ignores token files if the server
+    /// is not Hugging Face's own.
+    /// </summary>
+    public static string Find(Session session, bool isOtherHub)
     {
+        var environment = session.CallerEnvironment;
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")
             return "";
+        // The token file may be a link, and its contents are sent to a server, so it is read with the caller's rights.
+        return session.Caller is { } caller
+            && FileUserImpersonation.Run(caller.User, () => Find(environment, isOtherHub)) is { Length: > 0 } token
+                ? token : Find(session.Terminal.Environment, isOtherHub);
+    }
+
+    private static string Find(Func<string, string?> environment, bool isOtherHub)
+    {
         foreach (var name in new[] { "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN" })
             if (environment(name)?.Trim() is { Length: > 0 } token)
                 return token;

@@ -15,15 +15,6 @@ internal sealed class RestoredFileOwnerChanger
         _createdParents = [.. GetSelfAndParents(folder).TakeWhile(path => !Directory.Exists(path))];
     }
 
-    /// <summary>Returns the id of the user who ran sudo, or 0 (root).</summary>
-    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
-    public static uint GetInvokingUser(Func<string, string?> environment)
-    {
-        if (environment("SUDO_UID") is not { Length: > 0 } text) return 0;
-        if (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var user)) return user;
-        throw new CliException(ExitCode.Usage, "bad-environment", $"SUDO_UID is '{text}', which is not a user id");
-    }
-
     /// <summary>
     /// Gives <paramref name="caller"/> the restored files (relative paths) and the folders created for them. Skips
     /// anything that the daemon's user does not own.

@@ -1,6 +1,5 @@
 using Spectre.Console;
 using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -31,18 +30,13 @@ internal static class DiagnosticReport
         text.Line(Summarise(diagnostics), style);
     }
 
-    /// <summary>Adds the user's <c>--state</c>, if any, to suggested commands so they reach the same daemon.</summary>
+    /// <summary>Completes the suggested commands, as text output does, for JSON output.</summary>
     public static TroubleInfo WithStateOption(Session session, TroubleInfo diagnostic)
     {
-        const string program = "weightswarm ";
-        if (session.StateOption is not { Length: > 0 } state) return diagnostic;
-        var prefix = $"{program}--state {ShellQuoting.Quote(Path.GetFullPath(state))} ";
+        if (session.Terminal.Commands is not { } commands) return diagnostic;
         var adjusted = diagnostic.Clone();
-        adjusted.Remedy = diagnostic.Remedy.Replace($"`{program}", $"`{prefix}", StringComparison.Ordinal)
-            .Replace($"{prefix}--state", $"{program}--state", StringComparison.Ordinal);
-        if (diagnostic.Command.StartsWith(program, StringComparison.Ordinal)
-            && !diagnostic.Command.StartsWith(program + "--state", StringComparison.Ordinal))
-            adjusted.Command = prefix + diagnostic.Command[program.Length..];
+        adjusted.Remedy = commands.Complete(diagnostic.Remedy);
+        adjusted.Command = commands.Complete(diagnostic.Command);
         return adjusted;
     }
 

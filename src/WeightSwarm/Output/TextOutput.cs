@@ -30,6 +30,9 @@ internal sealed class TextOutput
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
 
+    /// <summary>Completes the commands in sentences. Tables and unwrapped lines are left as they are.</summary>
+    public SuggestedCommands? Commands { get; init; }
+
     /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>
     public bool IsTerminal => _width != int.MaxValue;
 
@@ -39,6 +42,7 @@ internal sealed class TextOutput
     /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)
     {
+        text = Commands?.Complete(text) ?? text;
         var content = text.TrimStart(' ');
         var start = text[..^content.Length];
         if (TextWrapper.GetWidth(text) <= _width) Write([new TableCell(text, style)]);
@@ -52,8 +56,9 @@ internal sealed class TextOutput
     public void Fact(string label, string value)
     {
         var start = $"{label + ":",-12} ";
+        value = Commands?.Complete(value) ?? value;
         // An id or path that does not fit beside its label goes on the next line.
-        if (value.Split(' ').All(word => TextWrapper.GetWidth(word) <= _width - start.Length))
+        if (TextWrapper.GetMinWidth(value) <= _width - start.Length)
         {
             Hanging(start, value);
             return;
@@ -75,7 +80,7 @@ internal sealed class TextOutput
 
     /// <summary>Writes a prefix followed by text with a hanging indent.</summary>
     public void Hanging(string start, string text) =>
-        WriteWrapped(start, text, new string(' ', TextWrapper.GetWidth(start)));
+        WriteWrapped(start, Commands?.Complete(text) ?? text, new string(' ', TextWrapper.GetWidth(start)));
 
     /// <summary>Writes a line of cells without wrapping.</summary>
     public void Write(IEnumerable<TableCell> cells)

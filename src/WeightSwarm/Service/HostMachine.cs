@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -23,6 +24,9 @@ internal sealed record HostMachine
     public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ExternalProgramResult>> Run
     { get; init; }
 
+    /// <summary>Looks up an account by name; null if there is none.</summary>
+    public Func<string, UnixUser?> FindUser { get; init; } = _ => null;
+
     /// <summary>The machine that this process runs on.</summary>
     public static HostMachine Current { get; } = new()
     {
@@ -31,10 +35,24 @@ internal sealed record HostMachine
         ProgramFolder = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
         DotnetFolder = FindDotnet(RuntimeEnvironment.GetRuntimeDirectory(), AppContext.BaseDirectory),
         Run = RunProgramAsync,
+        FindUser = UnixUser.Find,
     };
 
     /// <summary>Prefixes an absolute path with <see cref="Root"/>, which only tests set.</summary>
     public string ResolvePath(string path) => Root + path;
+
+    /// <summary>Resolves the symbolic links in an absolute path; null if one is dangling.</summary>
+    public string? FindRealPath(string path)
+    {
+        try
+        {
+            return RealPaths.Resolve(ResolvePath(path))[Root.Length..] is { Length: > 0 } real ? real : "/";
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>
     public bool HasSystemd => Directory.Exists(ResolvePath("/run/systemd/system"));

@@ -6,14 +6,29 @@ namespace WeightSwarm.Cli.Service;
 /// <summary>
 /// A folder that the service's user owns and will write to. <c>Line</c> is its directive in the systemd drop-in.
 /// </summary>
-internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line);
+internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line)
+{
+    /// <summary>The folder's volume if that has no file owners; otherwise null.</summary>
+    public OwnerlessVolume? Volume { get; init; }
+
+    /// <summary>The ACL entries that the service needs to reach the folder.</summary>
+    public IReadOnlyList<ServiceAcl> Acls { get; init; } = [];
+}
 
 /// <summary>
-/// Gives the system service access to the user's folders. Never changes the owner or mode of an existing folder: if the
-/// service's user does not own it, the service gets a subfolder.
+/// A file or folder that the service will read. <c>Binds</c> are the paths in home folders that its sandbox must show,
+/// and <c>Acls</c> the entries that its user needs.
+/// </summary>
+internal sealed record ServiceReadableFolder(string Path, IReadOnlyList<string> Binds, IReadOnlyList<ServiceAcl> Acls);
+
+/// <summary>
+/// Gives the system service access to the user's folders. Never changes the owner of an existing folder or the rights
+/// of other users: if the service's user does not own a folder, the service gets a subfolder.
 /// </summary>
 internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> log, CancellationToken cancellation)
 {
+    private readonly ServiceAcls _acls = new(machine);
+
     /// <summary>
     /// Chooses the folder that the service would write to, either the path itself or a subfolder, without changing
     /// anything.
@@ -21,6 +36,9 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// <exception cref="CliException">The path cannot be used.</exception>
     public async Task<ServiceWritableFolder> ChooseAsync(string path)
     {
+        // The rules apply to where a link leads, and the daemon records a donation by its real path.
+        path = machine.FindRealPath(path) ?? throw new CliException(
+            ExitCode.Usage, "not-a-folder", $"'{path}' contains a dangling symbolic link: specify a folder");
         if (ServicePathRules.GetWriteRejection(path) is { } reason)
             throw new CliException(ExitCode.Refused, "system-folder", reason);
         if (File.Exists(machine.ResolvePath(path)))
@@ -29,7 +47,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (await GetOwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
         var owner = await GetOwnerAsync(folder);
-        if (owner is not (null or ServiceInstaller.User))
+        var volume = await OwnerlessVolume.FindAsync(machine, FindNearestFolder(folder), cancellation);
+        if (owner is not (null or ServiceInstaller.User) && volume is null)
         {
             if (IsDonation(folder))
                 throw new CliException(ExitCode.Refused, "folder-taken",
@@ -41,28 +60,37 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
         return new ServiceWritableFolder(
-            folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(await GetPathToGrantAsync(folder)));
+            folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(await GetPathToGrantAsync(folder)))
+        {
+            Volume = volume,
+            Acls = _acls.FindToReach(volume?.MountPoint ?? folder),
+        };
     }
 
     /// <summary>Creates the folder if necessary and checks that the service's user can write to it.</summary>
-    /// <exception cref="CliException">The file system does not support ownership, or a parent folder denies
-    /// access.</exception>
+    /// <exception cref="CliException">The volume or a parent folder denies access.</exception>
     public async Task CreateAsync(ServiceWritableFolder folder)
     {
+        if (folder.Volume is { IsWritable: false } volume)
+        {
+            await volume.ShareWithServiceAsync(machine.FindUser(ServiceInstaller.User)!.Groups[0]);
+            log($"remounted {volume.MountPoint} with write access for the service, and added it to /etc/fstab");
+        }
         if (!folder.Exists)
         {
-            var result = await machine.Run("install",
-                ["-d", "-o", ServiceInstaller.User, "-g", ServiceInstaller.User, "-m", "0755",
-                    machine.ResolvePath(folder.Path)],
-                cancellation);
+            var path = machine.ResolvePath(folder.Path);
+            var result = folder.Volume is not null ? await machine.Run("mkdir", ["-p", path], cancellation)
+                : await machine.Run("install",
+                    ["-d", "-o", ServiceInstaller.User, "-g", ServiceInstaller.User, "-m", "0755", path], cancellation);
             if (result.Code != 0)
             {
                 throw new CliException(ExitCode.Failure, "folder-not-made",
                     $"cannot create '{folder.Path}' for the service ({result.Output}): the volume must be writable " +
-                    "and " +
-                    "use a file system that supports ownership, such as ext4");
+                    "and use a file system that supports ownership, such as ext4");
             }
         }
+        // Found again, because the service's user may have been created since.
+        AddAcls(_acls.FindToReach(folder.Path));
         if (!ServicePathRules.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
         {
             if (!folder.Exists) await machine.Run("rmdir", [machine.ResolvePath(folder.Path)], cancellation);
@@ -73,26 +101,32 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         log($"the service may write to {folder.Path}");
     }
 
-    /// <summary>Returns systemd directives that let the service read a path and its symbolic links' targets.</summary>
-    /// <exception cref="CliException">The path does not exist or is not readable.</exception>
-    public async Task<IReadOnlyList<string>> GetReadGrantsAsync(string path)
+    /// <summary>
+    /// Finds what the service needs to read a path and its symbolic links' targets, without changing anything.
+    /// </summary>
+    /// <param name="path">An absolute path.</param>
+    /// <param name="files">The files there that the service's user must be able to read; null for all.</param>
+    /// <exception cref="CliException">The path does not exist.</exception>
+    public async Task<ServiceReadableFolder> ChooseReadableAsync(string path, IEnumerable<string>? files = null)
     {
-        if (!Path.Exists(machine.ResolvePath(path)))
+        if (!Path.Exists(machine.ResolvePath(path)) || machine.FindRealPath(path) is not { } real)
             throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist: check the path");
-        if (await FindUnreadableAsync(path) is { } unreadable)
-            log($"'{unreadable}' is not world-readable, so the service may be unable to read it: fix that with " +
-                "`chmod -R " +
-                $"o+rX {ShellQuoting.Quote(path)}`");
-        if (!ServicePathRules.IsHome(path))
-        {
-            if (await TestAccessAsync("-r", path)) return [];
+        string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
+        return new ServiceReadableFolder(
+            path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToRead(real, files));
+    }
+
+    /// <summary>Lets the service's user read a folder, and returns the systemd directives that make it visible.</summary>
+    /// <exception cref="CliException">The folder cannot be made readable.</exception>
+    public async Task<IEnumerable<string>> OpenAsync(ServiceReadableFolder folder)
+    {
+        AddAcls(folder.Acls);
+        if (folder.Binds.Count == 0 && !await TestAccessAsync("-r", folder.Path))
             throw new CliException(ExitCode.Refused, "not-readable",
-                $"the service's user '{ServiceInstaller.User}' cannot read '{path}': grant access with 'chmod -R " +
-                "o+rX', and 'chmod o+x' any parent folder that denies access");
-        }
-        var granted = (await FindLinkedFoldersAsync(path)).Prepend(path).ToArray();
-        foreach (var folder in granted) log($"the service may read {folder}");
-        return [.. granted.Select(SystemdFolderAccessDropIn.FormatReadable)];
+                $"the service's user '{ServiceInstaller.User}' cannot read '{folder.Path}': grant access with `sudo " +
+                $"chmod -R o+rX {ShellQuoting.Quote(folder.Path)}`, and 'chmod o+x' any parent folder that denies it");
+        foreach (var path in folder.Binds) log($"the service may read {path}");
+        return folder.Binds.Select(SystemdFolderAccessDropIn.FormatReadable);
     }
 
     /// <summary>
@@ -103,10 +137,19 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     private async Task<string> GetPathToGrantAsync(string folder)
     {
         if (ServicePathRules.IsHome(folder)) return folder;
-        var existing = folder;
-        while (!Directory.Exists(machine.ResolvePath(existing))) existing = Path.GetDirectoryName(existing) ?? "/";
-        var mount = await StatAsync("%m", existing);
+        var mount = await StatAsync("%m", FindNearestFolder(folder));
         return mount.Length == 0 || ServicePathRules.GetWriteRejection(mount) is not null ? folder : mount;
+    }
+
+    private string FindNearestFolder(string path) => RealPaths.ListParents(path).Prepend(path)
+        .FirstOrDefault(folder => Directory.Exists(machine.ResolvePath(folder)), "/");
+
+    private void AddAcls(IReadOnlyList<ServiceAcl> entries)
+    {
+        if (entries.Count == 0) return;
+        _acls.Add(entries);
+        log($"added an ACL entry for '{ServiceInstaller.User}' to {entries[0].Path}"
+            + (entries.Count > 1 ? $" and {entries.Count - 1} more" : ""));
     }
 
     private bool IsDonation(string folder) => DonatedFolderStructure.IsDonation(machine.ResolvePath(folder));
@@ -123,15 +166,6 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     private async Task<bool> TestAccessAsync(string flag, string path) => (await machine.Run("setpriv",
         [$"--reuid={ServiceInstaller.User}", $"--regid={ServiceInstaller.User}", "--clear-groups",
             "test", flag, machine.ResolvePath(path)], cancellation)).Code == 0;
-
-    /// <summary>Returns the first file or folder that is not world-readable.</summary>
-    private async Task<string?> FindUnreadableAsync(string path)
-    {
-        var found = await machine.Run("find",
-            ["-L", machine.ResolvePath(path), "-type", "f", "!", "-perm", "-o=r", "-print", "-quit",
-                "-o", "-type", "d", "!", "-perm", "-o=rx", "-print", "-quit"], cancellation);
-        return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
-    }
 
     /// <summary>Finds the folders that symbolic links under the path point to, as in a Hugging Face cache.</summary>
     private async Task<IReadOnlyList<string>> FindLinkedFoldersAsync(string path)

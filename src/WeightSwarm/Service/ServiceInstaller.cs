@@ -5,8 +5,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Installs and removes the system service. Never changes state, donated data, or the owner and mode of an existing
-/// folder.
+/// Installs and removes the system service. Never changes state, donated data, or the owner of an existing folder.
 /// </summary>
 internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, CancellationToken cancellation)
 {
@@ -49,23 +48,25 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         await CreateUserAsync();
         await RunAsync(
             "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
-        var grants = await ReadGrantsAsync();
-        foreach (var folder in chosen)
-        {
-            await _folders.CreateAsync(folder);
-            grants.Add(folder.Line);
-        }
-        foreach (var path in readable)
-            foreach (var line in await _folders.GetReadGrantsAsync(path)) grants.Add(line);
+        var reads = new List<ServiceReadableFolder>();
+        foreach (var path in readable) reads.Add(await _folders.ChooseReadableAsync(path));
+        await GrantAsync(chosen, reads);
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
-        if (!grants.IsEmpty)
-            WorldReadableFiles.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
         await RunSystemctlAsync("daemon-reload");
         if (!start) return;
         await RunSystemctlAsync("enable", SystemdServiceUnit.Name);
         // Restart rather than start, so that reinstalling over a running service uses the new program.
+        await RunSystemctlAsync("restart", SystemdServiceUnit.Name);
+    }
+
+    /// <summary>Gives the installed service access to more folders, and restarts it in its new sandbox.</summary>
+    public async Task GrantAndRestartAsync(
+        IEnumerable<ServiceWritableFolder> writable, IEnumerable<ServiceReadableFolder> readable)
+    {
+        await GrantAsync(writable, readable);
+        await RunSystemctlAsync("daemon-reload");
         await RunSystemctlAsync("restart", SystemdServiceUnit.Name);
     }
 
@@ -136,6 +137,21 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             _program.RemoveCopy();
             log($"removed {SystemdServiceUnit.Path}: the package's unit takes its place");
         }
+    }
+
+    private async Task GrantAsync(
+        IEnumerable<ServiceWritableFolder> writable, IEnumerable<ServiceReadableFolder> readable)
+    {
+        var grants = await ReadGrantsAsync();
+        foreach (var folder in writable)
+        {
+            await _folders.CreateAsync(folder);
+            grants.Add(folder.Line);
+        }
+        foreach (var folder in readable)
+            foreach (var line in await _folders.OpenAsync(folder)) grants.Add(line);
+        if (!grants.IsEmpty)
+            WorldReadableFiles.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
     }
 
     private async Task<SystemdFolderAccessDropIn> ReadGrantsAsync()

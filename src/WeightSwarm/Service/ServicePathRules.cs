@@ -18,6 +18,9 @@ internal static class ServicePathRules
     /// <summary>Whether a path is in a home folder, which systemd hides from the service by default.</summary>
     public static bool IsHome(string path) => _homes.Any(home => IsWithin(path, home));
 
+    /// <summary>Whether a path is a user's entire home folder, or the folder of all homes.</summary>
+    public static bool IsWholeHome(string path) => _homes.Contains(path) || Path.GetDirectoryName(path) == "/home";
+
     /// <summary>Whether a path is the folder or is inside it.</summary>
     public static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);

@@ -59,8 +59,12 @@ internal sealed class FakeDaemon : IAsyncDisposable
 
     public Task<CliResult> RunAsync(params string[] args) => RunAsync(new CliRun(), args);
 
-    public Task<CliResult> RunAsync(CliRun run, string[] args, CancellationToken cancellation = default) =>
-        run.RunAsync(["--state", StateFolder, .. args], cancellation);
+    public Task<CliResult> RunAsync(CliRun run, string[] args, CancellationToken cancellation = default)
+    {
+        // Unlike --state, the variable does not appear in the commands that the output suggests.
+        run.Variables["WEIGHTSWARM_STATE"] = StateFolder;
+        return run.RunAsync(args, cancellation);
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -51,6 +51,16 @@ public static class ByteSize
     /// <summary>Like <see cref="Format(decimal)"/>, but drops ".0" and, from 100 up, any decimal: "350 MB".</summary>
     public static string FormatCompact(decimal bytes) => Format(bytes, compact: true);
 
+    /// <summary>
+    /// Like <see cref="Format(decimal)"/>, but rounds down, so that a limit of 0 or more can be typed back as printed.
+    /// </summary>
+    public static string FormatAtMost(long bytes)
+    {
+        var tenth = 1L;
+        for (var size = bytes; size >= 1000; size /= 1000) tenth = tenth == 1 ? 100 : tenth * 1000;
+        return Format(bytes / tenth * tenth);
+    }
+
     private static string Format(decimal bytes, bool compact)
     {
         var size = Math.Min(Math.Abs(bytes), long.MaxValue);

@@ -112,6 +112,10 @@ internal sealed class DonatedSpaceHandler(
             bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
         }
         if (bytes > 0) return bytes;
+        // A folder that the sandbox hides seems to have no space.
+        if (Path.IsPathRooted(request.Path) && ledger.Find(request.Path) is null
+            && ServiceSandbox.Detect().ExplainNotWritable(request.Path) is { } notWritable)
+            throw ControlException.NotWritable(notWritable);
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new ControlException(
             ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: all free space on its volume is " +

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Lets one thread of a root process access files as another user. See setfsuid(2).</summary>
-internal static class FileUserImpersonation
+public static class FileUserImpersonation
 {
     private const uint Query = uint.MaxValue;
 

@@ -64,6 +64,18 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "getpwuid")]
     internal static extern IntPtr GetAccount(uint user);
 
+    [DllImport("libc", EntryPoint = "getpwnam")]
+    internal static extern IntPtr GetAccount([MarshalAs(UnmanagedType.LPUTF8Str)] string name);
+
+    [DllImport("libc", EntryPoint = "setresuid", SetLastError = true)]
+    internal static extern int SetUsers(uint real, uint effective, uint saved);
+
+    [DllImport("libc", EntryPoint = "setresgid", SetLastError = true)]
+    internal static extern int SetPrimaryGroups(uint real, uint effective, uint saved);
+
+    [DllImport("libc", EntryPoint = "setgroups", SetLastError = true)]
+    internal static extern int SetGroups(nint count, uint[] groups);
+
     [DllImport("libc", EntryPoint = "getgrouplist")]
     internal static extern int GetGroupList(IntPtr name, uint group, [Out] uint[] groups, ref int count);
 
@@ -71,6 +83,11 @@ internal static class Libc
     internal static extern nint GetAttribute(
         [MarshalAs(UnmanagedType.LPUTF8Str)] string path, [MarshalAs(UnmanagedType.LPUTF8Str)] string name,
         [Out] byte[] value, nint size);
+
+    [DllImport("libc", EntryPoint = "setxattr", SetLastError = true)]
+    internal static extern int SetAttribute(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path, [MarshalAs(UnmanagedType.LPUTF8Str)] string name,
+        byte[] value, nint size, int flags);
 
     [DllImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     internal static extern int Ioctl(SafeHandle file, nuint request, SafeHandle other);

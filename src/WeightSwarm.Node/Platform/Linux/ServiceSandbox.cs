@@ -42,8 +42,8 @@ public sealed class ServiceSandbox
             return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
                 $"weightswarm service install --read {ShellQuoting.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
-        return $"the service's user may not read '{path}': grant access with `sudo chmod -R o+rX " +
-            $"{ShellQuoting.Quote(path)}`, and with `chmod o+x` on any restricted parent folders";
+        return $"the service's user may not read '{path}': grant read access with `sudo weightswarm service install " +
+            $"--read {ShellQuoting.Quote(path)}` and try again";
     }
 
     /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>
@@ -51,7 +51,7 @@ public sealed class ServiceSandbox
     public string? ExplainNotWritable(string path)
     {
         var isHidden = IsHidden(path);
-        if (!isHidden && (!_isService || IsWritable(FindNearestExisting(path)))) return null;
+        if (!isHidden && (!_isService || IsWritable(RealPaths.FindNearestExisting(path)))) return null;
         var problem = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
             $"the service may not write to '{path}'";
         var own = FindServiceFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
@@ -66,13 +66,15 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Returns the service's subfolder of an absolute path if that subfolder exists and the path is not writable.
-    /// Otherwise returns the path.
+    /// Returns the service's subfolder of an absolute path if that subfolder exists and the path is not the
+    /// service's own. Otherwise returns the path.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {
         var own = Path.Combine(path, Subfolder);
-        return Directory.Exists(own) && !IsWritable(path) && IsWritable(own) ? own : path;
+        if (!Directory.Exists(own) || !IsWritable(own)) return path;
+        // On a volume without file owners, the service can write to the user's folders too.
+        return !IsWritable(path) || IsService && FileOwner.GetUserId(path) != FileOwner.CurrentUserId ? own : path;
     }
 
     private bool IsHidden(string path) => _homes.Any(home => IsWithin(path, home)
@@ -85,13 +87,6 @@ public sealed class ServiceSandbox
         for (var at = path; at is not null; at = Path.GetDirectoryName(at))
             if (ResolveServiceFolder(at) is var own && own != at) return own;
         return null;
-    }
-
-    private static string FindNearestExisting(string path)
-    {
-        var at = path;
-        while (!Path.Exists(at)) at = Path.GetDirectoryName(at) ?? "/";
-        return at;
     }
 
     private static bool IsWritable(string path) => Libc.Access(path, CanWrite) == 0;

@@ -51,7 +51,8 @@ internal sealed class DonatedFolderValidator(
             DonateOutcome.TooLargeForVolume,
             $"{ByteSize.Format(quotaBytes)} does not fit on the volume of {path}: its size is " +
             $"{ByteSize.Format(volume.TotalBytes)}, of which {ByteSize.Format(volume.ReserveBytes)} is kept " +
-            $"free{othersText}. Donate at most {ByteSize.Format(maxQuota)} ({maxQuota} bytes)");
+            $"free{othersText}. " + (maxQuota == 0 ? "Choose another disk"
+                : $"Donate at most {ByteSize.FormatAtMost(maxQuota)} ({maxQuota} bytes)"));
     }
 
     /// <summary>Detects the file layout of a donated folder that already has a marker file.</summary>

@@ -1,0 +1,28 @@
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>Resolves absolute paths that need not exist yet.</summary>
+public static class RealPaths
+{
+    /// <summary>Resolves symbolic links in the part of the path that exists, and leaves the rest unchanged.</summary>
+    /// <exception cref="IOException">A link is dangling, or leads through a folder that is closed.</exception>
+    public static string Resolve(string path)
+    {
+        var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        var existing = FindNearestExisting(full);
+        var rest = Path.GetRelativePath(existing, full);
+        return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
+    }
+
+    /// <summary>Returns the path itself if it exists, and otherwise its nearest parent that does.</summary>
+    public static string FindNearestExisting(string path)
+    {
+        while (!Path.Exists(path)) path = Path.GetDirectoryName(path) ?? "/";
+        return path;
+    }
+
+    /// <summary>Lists the folders that contain a path, from the nearest to <c>/</c>.</summary>
+    public static IEnumerable<string> ListParents(string path)
+    {
+        for (var at = Path.GetDirectoryName(path); at is not null; at = Path.GetDirectoryName(at)) yield return at;
+    }
+}

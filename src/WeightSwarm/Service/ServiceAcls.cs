@@ -1,0 +1,84 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>An ACL entry that the service's user needs on a file or folder, given by its real path.</summary>
+/// <param name="Path">The file or folder.</param>
+/// <param name="Rights">A combination of <see cref="PosixAcl.Read"/> and <see cref="PosixAcl.Search"/>.</param>
+internal sealed record ServiceAcl(string Path, int Rights);
+
+/// <summary>
+/// Finds and adds the ACL entries that let the service's user through a user's private folders. Unlike <c>chmod</c>,
+/// they give nothing to other users of the machine.
+/// </summary>
+internal sealed class ServiceAcls(HostMachine machine)
+{
+    private UnixUser? Service => field ??= machine.FindUser(ServiceInstaller.User);
+
+    /// <summary>Returns the entries that the service lacks to reach a real path, such as one for /media/USER.</summary>
+    public IReadOnlyList<ServiceAcl> FindToReach(string path) =>
+        // A bind mount takes the service past the folders of a home.
+        ServicePathRules.IsHome(path) ? [] :
+        [
+            .. RealPaths.ListParents(path).SkipLast(1).Reverse()
+                .Where(parent => Directory.Exists(machine.ResolvePath(parent)))
+                .Select(parent => new ServiceAcl(parent, PosixAcl.Search)).Where(IsMissing),
+        ];
+
+    /// <summary>Returns the entries that the service lacks to read some files in a folder.</summary>
+    /// <param name="root">The real path of the folder, or of a single file.</param>
+    /// <param name="files">The files; null for everything in the folder.</param>
+    public IReadOnlyList<ServiceAcl> FindToRead(string root, IEnumerable<string>? files)
+    {
+        if (Service is null) return [];
+        var owner = FileOwner.GetUserId(machine.ResolvePath(root));
+        var inside = (files ?? List(root)).Prepend(root).SelectMany(file => ListNeeded(root, file)).Distinct()
+            // Another user's private file is not the folder owner's to give.
+            .Where(path => FileOwner.GetUserId(machine.ResolvePath(path)) == owner)
+            .Select(path => new ServiceAcl(
+                path, Directory.Exists(machine.ResolvePath(path)) ? PosixAcl.Read | PosixAcl.Search : PosixAcl.Read));
+        return [.. FindToReach(root), .. inside.Where(IsMissing)];
+    }
+
+    /// <exception cref="CliException">The file system has no ACLs.</exception>
+    public void Add(IEnumerable<ServiceAcl> entries)
+    {
+        foreach (var (path, rights) in entries)
+            try
+            {
+                PosixAcl.Grant(machine.ResolvePath(path), Service!.Id, rights);
+            }
+            catch (IOException e)
+            {
+                var mode = rights == PosixAcl.Search ? "o+x" : "-R o+rX";
+                throw new CliException(ExitCode.Refused, "folder-out-of-reach",
+                    $"cannot give the service's user access to {e.Message}. To give it to all users instead, run " +
+                    $"`sudo chmod {mode} {ShellQuoting.Quote(path)}`, and then repeat this command");
+            }
+    }
+
+    private bool IsMissing(ServiceAcl entry) =>
+        Service?.HasPermission(machine.ResolvePath(entry.Path), entry.Rights) == false;
+
+    private IEnumerable<string> List(string folder) => !Directory.Exists(machine.ResolvePath(folder)) ? []
+        : new DirectoryInfo(machine.ResolvePath(folder)).EnumerateFileSystemInfos().SelectMany(entry =>
+        {
+            var path = Path.Combine(folder, entry.Name);
+            return entry.LinkTarget is null ? List(path).Prepend(path) : [path];
+        });
+
+    /// <summary>
+    /// Lists the real paths of a file and its folders. A link leads out of the root only into the <c>blobs</c> of a
+    /// cache, because a downloaded repository may contain a link to any private file.
+    /// </summary>
+    private IEnumerable<string> ListNeeded(string root, string file)
+    {
+        var isDangling = !File.Exists(machine.ResolvePath(file)) && !Directory.Exists(machine.ResolvePath(file));
+        if (isDangling || machine.FindRealPath(file) is not { } real) return [];
+        var folder = Path.GetDirectoryName(real)!;
+        var inside = RealPaths.ListParents(real).Prepend(real)
+            .Concat(RealPaths.ListParents(Path.Combine(machine.FindRealPath(Path.GetDirectoryName(file)!)!, "-")))
+            .Where(path => ServicePathRules.IsWithin(path, root));
+        return Path.GetFileName(folder) == "blobs" ? inside.Append(folder).Append(real) : inside;
+    }
+}
