@@ -38,9 +38,13 @@ internal static class OfflineDiskCommands
         RestoreRequest request, string[] disks, List<string> warnings, Session session)
     {
         var started = session.Terminal.Clock.GetTimestamp();
-        var restored = !request.Verify && Session.IsRoot ? new RestoredFileOwnerChanger(request.Folder) : null;
+        var writer = Session.IsRoot && !request.Verify ? RestoreWriter.Choose(request.Folder, false, session) : null;
+        if (writer is { IsDenied: true, HasUserLink: true }) throw writer.CreateDeniedError();
+        // Recovery must also work onto a new disk, which only root can write to.
+        var (user, restored) = writer is { IsDenied: true }
+            ? (null, new RestoredFileOwnerChanger(request.Folder)) : (writer?.User, (RestoredFileOwnerChanger?)null);
         var (result, missing) = await RunAsync(session, warnings, report =>
-            RestoreFromDisksHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
+            RestoreFromDisksHandler.RunAsync(request, disks, user, report, warnings.Add, session.Cancellation));
         if (Directory.Exists(request.Folder))
             restored?.TransferOwnership(result.Made, FileOwner.CurrentUserId, session.Caller?.Id ?? 0);
         if (missing.Count > 0) throw OfflineDiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);

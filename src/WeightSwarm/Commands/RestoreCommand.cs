@@ -4,6 +4,7 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -45,15 +46,12 @@ internal static class RestoreCommand
         using var daemon = await session.ConnectAsync();
         var leavesFiles = options is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
-        var restored = leavesFiles && Session.IsRoot ? new RestoredFileOwnerChanger(options.Folder) : null;
         var (result, isOverCap) = await ProgressDisplay
-            .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
+            .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, session, report));
         if (isOverCap)
             session.PrintHint(
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
                 "that `weightswarm limits` shows.");
-        restored?.TransferOwnership(
-            result.Made, FileOwner.GetUserId(daemon.SocketPath), session.Caller?.Id ?? 0);
         if (options.Verify) return RestoreVerifyReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
@@ -112,7 +110,69 @@ internal static class RestoreCommand
                 $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
     }
 
+    /// <summary>
+    /// Uses the folder from this process, unless the daemon has the same rights or the folder is one that only the
+    /// daemon can write to.
+    /// </summary>
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
+        DaemonConnection daemon, Options options, Session session, ProgressDisplay.ProgressCallback report)
+    {
+        var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
+        if (options.Drill || (session.Caller?.Id ?? FileOwner.CurrentUserId) == daemonUser)
+            return await RestoreInDaemonAsync(daemon, options, report);
+        var writer = RestoreWriter.Choose(options.Folder, options.Verify, session);
+        // Root's links are followed by anyone, but the daemon must not follow a user's with its own rights.
+        if (writer.IsDenied && writer.HasUserLink && !options.Verify) throw writer.CreateDeniedError();
+        var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
+        try
+        {
+            if (!writer.IsDenied && !isDaemonsFolder)
+                return await RestoreHereAsync(daemon, options, writer.User, session, report);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            // An older daemon can only write the files itself.
+        }
+        var created = Session.IsRoot && !options.Verify ? new RestoredFileOwnerChanger(options.Folder) : null;
+        try
+        {
+            var restored = await RestoreInDaemonAsync(daemon, options, report);
+            created?.TransferOwnership(restored.Result.Made, daemonUser, session.Caller?.Id ?? 0);
+            return restored;
+        }
+        catch (RpcException e) when (writer.IsDenied && DaemonErrorMapper.From(e).Code == "not-writable")
+        {
+            throw writer.CreateDeniedError();
+        }
+    }
+
+    private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreHereAsync(
+        DaemonConnection daemon, Options options, UnixUser? user, Session session,
+        ProgressDisplay.ProgressCallback report)
+    {
+        var (request, clock) = (CreateRequest(options), session.Terminal.Clock);
+        var started = clock.GetTimestamp();
+        report("locating", 0, 0);
+        // The call is opened first, because the user may have no access to the socket.
+        using var call = daemon.Client.Transfer(daemon.Streaming());
+        try
+        {
+            var client = await RestoreTransferClient.OpenAsync(call, request, session.Cancellation);
+            var isOverCap = client.IsOverCap && !options.Verify;
+            using var rights = FileUserImpersonation.Become(user);
+            var result = await client.RunAsync(request, clock, at => report(
+                    FormatPhase(at.Phase, at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
+                session.Cancellation);
+            result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
+            return (result, isOverCap);
+        }
+        catch (ControlException e)
+        {
+            throw new CliException((ExitCode)e.Exit, e.Code, e.Message);
+        }
+    }
+
+    private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreInDaemonAsync(
         DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
     {
         using var call = daemon.Client.Restore(CreateRequest(options), daemon.Streaming());
@@ -123,14 +183,14 @@ internal static class RestoreCommand
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
             if (step.Progress is { Phase: TrafficFormatter.OverCapPhase }) isOverCap = true;
             else if (step.Progress is { } at)
-                report(FormatPhase(at) + (isOverCap ? " (over the monthly cap)" : ""), at.BytesDone, at.BytesTotal);
+                report(FormatPhase(at.Phase, (int)at.Sources, at.File, isOverCap), at.BytesDone, at.BytesTotal);
         }
         return (result ?? throw DaemonErrorMapper.NoResult("restore"), isOverCap);
     }
 
-    private static string FormatPhase(RestoreProgress at) => at.Phase == "fetching"
-        ? $"fetching from {Plural.Format(at.Sources, "node")}"
-        : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
+    private static string FormatPhase(string phase, int sources, string file, bool isOverCap) =>
+        (phase == "fetching" ? $"fetching from {Plural.Format(sources, "node")}"
+            : $"{phase} {Path.GetFileName(file)}".TrimEnd()) + (isOverCap ? " (over the monthly cap)" : "");
 
     /// <summary>The arguments and options of <c>restore</c>, and their valid combinations.</summary>
     private sealed class RestoreCommandSyntax

@@ -108,6 +108,11 @@ internal sealed class ControlService(
         RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, ServerCallContext context) =>
         restoring.RestoreAsync(request, responseStream, context.CancellationToken);
 
+    public override Task Transfer(
+        IAsyncStreamReader<TransferRequest> requestStream, IServerStreamWriter<TransferEvent> responseStream,
+        ServerCallContext context) =>
+        restoring.TransferAsync(requestStream, responseStream, context.CancellationToken);
+
     public override Task Verify(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, ServerCallContext context) =>
         verifying.VerifyAsync(request, responseStream, context.CancellationToken);

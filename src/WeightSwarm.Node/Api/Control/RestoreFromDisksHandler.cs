@@ -11,19 +11,21 @@ public static class RestoreFromDisksHandler
 {
     /// <summary>
     /// Restores a model from the given disks into a folder, or verifies that folder. If some data is on none of the
-    /// disks, returns the missing ranges and a result without the restore's details.
+    /// disks, returns the missing ranges and a result without the restore's details. The folder is used with the
+    /// rights of <c>user</c>, if there is one.
     /// </summary>
     /// <exception cref="ControlException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
     public static async Task<(RestoreResult Result, IReadOnlyList<MissingFileRange> Missing)> RunAsync(
-        RestoreRequest request, IReadOnlyList<string> disks, Action<Export.Restore.RestoreProgress> report,
-        Action<string> warn, CancellationToken cancellation)
+        RestoreRequest request, IReadOnlyList<string> disks, UnixUser? user,
+        Action<Export.Restore.RestoreProgress> report, Action<string> warn, CancellationToken cancellation)
     {
         if (!Path.IsPathRooted(request.Folder))
             throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
         var result = new RestoreResult { Model = ModelReplyMapper.Map(null, restorer.Entry), Folder = request.Folder };
+        using var rights = FileUserImpersonation.Become(user);
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);

@@ -1,4 +1,8 @@
+using System.Collections;
+using Google.Protobuf;
 using Grpc.Core;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
@@ -39,6 +43,50 @@ internal sealed class RestoreHandler(
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
+    /// <summary>Serves a <see cref="RestoreTransferClient"/>.</summary>
+    public async Task TransferAsync(
+        IAsyncStreamReader<TransferRequest> requests, IServerStreamWriter<TransferEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        if (!await requests.MoveNext(cancellation)) return;
+        CheckGlobs(requests.Current.Files);
+        var (entry, globs) = await new ModelSelectionLookup(inbox, store, contents)
+            .FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
+        var (model, isCatalogued) = await inbox.QueryAsync(
+            core => (ModelReplyMapper.Describe(core, entry, table), core?.View?.Find(entry.ModelId) is not null),
+            cancellation);
+        await responseStream.WriteAsync(new TransferEvent
+        {
+            Offer = new TransferOffer
+            {
+                Model = model,
+                Entry = RecordBodyCodec.MapEntry(entry).ToByteString(),
+                Manifest = UnsafeByteOperations.UnsafeWrap(content.Manifest.ToBytes()),
+                Metainfo = UnsafeByteOperations.UnsafeWrap(content.Metainfo.ToEngineBytes()),
+                Files = { globs.Select(glob => glob.Pattern) },
+                Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
+                ProofProblem = proof?.Problem ?? "",
+                ProofRejected = proof?.IsRejected ?? false,
+                Catalogued = isCatalogued,
+                OverCap = traffic.GetUsage().IsCapReached,
+            },
+        }, cancellation);
+        // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
+        while (await restorer.RunUntilStoppedAsync(entry, token => requests.MoveNext(token), cancellation))
+        {
+            if (requests.Current.Pieces.Length != (entry.Pieces + 7) / 8)
+                throw ControlException.Usage(
+                    "bad-pieces",
+                    $"{entry.Model} has {entry.Pieces} pieces, but the list has {requests.Current.Pieces.Length} bytes");
+            var wanted = new BitArray(requests.Current.Pieces.ToByteArray());
+            var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
+            var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);
+            await responseStream.WriteAsync(
+                new TransferEvent { Done = new TransferDone { BytesFetched = (ulong)fetched } }, cancellation);
+        }
+    }
+
     private static void CheckRestore(RestoreRequest request)
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
@@ -47,10 +95,15 @@ internal sealed class RestoreHandler(
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
             throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
-        if (request.Files.Count > MaxGlobs)
+        CheckGlobs(request.Files);
+    }
+
+    private static void CheckGlobs(IReadOnlyCollection<string> globs)
+    {
+        if (globs.Count > MaxGlobs)
             throw ControlException.Usage(
-                "too-many-globs", $"--files is given {request.Files.Count} times; the limit is {MaxGlobs}");
-        if (request.Files.FirstOrDefault(g => g.Length is 0 or > ModelPath.MaxPathBytes) is { } bad)
+                "too-many-globs", $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
+        if (globs.FirstOrDefault(g => g.Length is 0 or > ModelPath.MaxPathBytes) is { } bad)
             throw ControlException.Usage(
                 "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {bad.Length}");
     }
@@ -78,12 +131,14 @@ internal sealed class RestoreHandler(
         new(entry, Path.GetFullPath(request.Folder), globs);
 
     private async Task<RestoreResult> RestoreAsync(
-        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation) =>
+        MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation));
+
+    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome)
     {
-        var outcome = await restorer.RestoreAsync(job, report, cancellation);
         return new RestoreResult
         {
-            Folder = job.Folder,
+            Folder = folder,
             Files = (uint)outcome.Files,
             Bytes = (ulong)outcome.Bytes,
             BytesFetched = (ulong)outcome.FetchedBytes,
@@ -97,9 +152,15 @@ internal sealed class RestoreHandler(
         RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
     {
         var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
+        return MapVerdicts(job.Folder, verdicts, proof);
+    }
+
+    internal static RestoreResult MapVerdicts(
+        string folder, ImmutableArray<FileVerificationResult> verdicts, CommitProofResult? proof)
+    {
         var result = new RestoreResult
         {
-            Folder = job.Folder,
+            Folder = folder,
             Files = (uint)verdicts.Length,
             Bytes = (ulong)verdicts.Sum(v => v.File.Bytes),
             Proof = proof is null ? null : CommitProofMapper.Map(proof),

@@ -17,6 +17,12 @@ internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitCompa
 {
     /// <summary>Whether a proof exists but is invalid.</summary>
     public bool IsRejected { get; init; }
+
+    /// <summary>Creates the result for a proof that is not available.</summary>
+    public static CommitProofResult Miss(string problem) => new(null, new CommitComparisonResult(0, 0, ""), problem);
+
+    /// <summary>Creates the result for an invalid proof.</summary>
+    public static CommitProofResult Reject(string problem) => Miss(problem) with { IsRejected = true };
 }
 
 /// <summary>
@@ -77,6 +83,20 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "the data is not a commit proof");
         var (chain, problem) = GitCommitProofVerifier.Verify(proof, revision, manifest);
         return chain is null ? (null, problem) : (new VerifiedCommitProof(proof, chain), "");
+    }
+
+    /// <summary>Verifies a commit proof, and compares it with files in a folder that have just been hashed.</summary>
+    public static CommitProofResult CheckFiles(
+        byte[] bytes, ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder,
+        CancellationToken cancellation)
+    {
+        var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);
+        if (proof is null) return CommitProofResult.Reject($"its commit proof is invalid: {problem}");
+        var paths = files.ToDictionary(file => file.Path, file => Path.Combine(folder, file.Path));
+        var compared = CommitFileCheck.Run(
+            proof.Chain, file => paths.GetValueOrDefault(file.Path), isHashed: true, cancellation);
+        return compared.Fault.Length == 0 ? new CommitProofResult(proof, compared, "")
+            : CommitProofResult.Reject($"its commit proof is invalid: {compared.Fault}") with { Compared = compared };
     }
 
     private void Reject(Entry entry, string problem)

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Catalogue.Provenance;
-using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -50,17 +49,16 @@ internal sealed record RestoreOutcome(
 }
 
 /// <summary>
-/// Restores a model as plain files. The pieces that this node has are copied into a staging folder inside the target,
-/// and a separate BitTorrent engine downloads the rest, so local replicas are never modified. Every file is then
-/// re-read and checked against its SHA-256 before it is moved to its final name. The staging folder is kept after a
-/// failure so that the next attempt resumes. Intact files already in the target are kept.
+/// Gets the pieces for a restore, and either writes them through a <see cref="RestorePipeline"/> or sends them to the
+/// command. The pieces that this node has are read from its own folders, and a separate BitTorrent engine downloads the
+/// rest, so local replicas are never modified.
 /// </summary>
 internal sealed class ModelRestorer(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
     AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
     HolderConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
-    ReplicaTable table, IHostApplicationLifetime lifetime)
+    ReplicaTable table, StateFolder state, IHostApplicationLifetime lifetime)
 {
     private const int MaxListedFiles = 5;
 
@@ -73,25 +71,68 @@ internal sealed class ModelRestorer(
         QueueLimit = int.MaxValue,
     });
 
+    /// <summary>Where the pieces of a restore go: into a staging folder, or to the command.</summary>
+    private sealed record FetchPlan(
+        ValidatedModelMetadata Content, string StagingFolder, Func<LocalPieceReader, Task<LocalCopyResult>> CopyLocal,
+        Func<ITorrentEngine, RestoreDownloader> CreateDownloader)
+    {
+        public bool SwarmOnly { get; init; }
+
+        public IReadOnlyList<string> EngineSettings { get; init; } = [];
+
+        /// <summary>Called when an uncatalogued model turns out to be incomplete on this node.</summary>
+        public Action? OnLocalOnlyFailure { get; init; }
+    }
+
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
     /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
-    public async Task<RestoreOutcome> RestoreAsync(
-        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
-    {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
-        try
+    public Task<RestoreOutcome> RestoreAsync(
+        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation) =>
+        RunUntilStoppedAsync(request.Entry, token => RunAsync(request, report, token), cancellation);
+
+    /// <summary>Gets a model's metadata and commit proof for a command that writes the files itself.</summary>
+    /// <exception cref="ControlException">The metadata is unavailable.</exception>
+    public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
+        Entry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
         {
-            return await RunAsync(request, report, linked.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            using var wanted = wants.AddInterest(entry.ModelId);
+            var content = await LocateAsync(entry, _ => { }, token);
+            return (content, await CheckCommitProofAsync(content, [], "", token));
+        }, cancellation);
+
+    /// <summary>Sends all the pieces that a command wants, and returns the bytes downloaded for that.</summary>
+    /// <param name="content">The model.</param>
+    /// <param name="sender">The command's pieces and stream.</param>
+    /// <param name="stagingFolder">The folder in which the command keeps the pieces, for error messages.</param>
+    /// <param name="cancellation">Ends the transfer.</param>
+    /// <exception cref="ControlException">Data is missing or corrupt, or the state folder is full.</exception>
+    public Task<long> SendAsync(
+        ValidatedModelMetadata content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
+        RunUntilStoppedAsync(content.Entry, async token =>
         {
-            throw new ControlException(
-                ControlExit.Incomplete, "stopping",
-                "the daemon is stopping; once it is running again, run the same command to resume " +
-                $"{request.Entry.Model}");
-        }
-    }
+            using var wanted = wants.AddInterest(content.Entry.ModelId);
+            var selection = RestoreFileSelection.Create(content, []);
+            RestoreBuffer? buffer = null;
+            try
+            {
+                return await FetchAsync(
+                    new FetchPlan(content, stagingFolder, source => sender.SendLocalAsync(source, token), engine =>
+                    {
+                        buffer = new RestoreBuffer(content, sender, state, volumes, query => inbox.QueryAsync(
+                            core => ModelSourcePeerFinder.GetSlicesWithoutSource(core, content.Entry.ModelId), query));
+                        return new RestoreDownloader(engine, selection, buffer.Staging, clock, _ => { })
+                        {
+                            Buffer = buffer,
+                        };
+                    })
+                    { EngineSettings = RestoreBuffer.EngineSettings }, token);
+            }
+            finally
+            {
+                buffer?.Dispose();
+            }
+        }, cancellation);
 
     /// <summary>Compares the folder with the model, without modifying anything.</summary>
     /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
@@ -101,12 +142,28 @@ internal sealed class ModelRestorer(
         using var wanted = wants.AddInterest(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
         var selection = RestoreFileSelection.Create(content, request.Files);
-        var verdicts = await ManifestFileVerifier.VerifyAsync(
-            request.Folder, selection.Files, CreateVerifyProgress(report), cancellation);
+        var verdicts = await new RestorePipeline(request.Folder, volumes, report, cancellation).VerifyAsync(selection);
         var intact = verdicts.Where(file => file.Outcome == FileVerificationStatus.Intact).Select(file => file.File)
             .ToList();
         return (verdicts, intact.Count == 0
             ? null : await CheckCommitProofAsync(content, intact, request.Folder, cancellation));
+    }
+
+    /// <summary>Runs part of a model's restore, and ends it with an error for the user if the daemon stops.</summary>
+    public async Task<T> RunUntilStoppedAsync<T>(
+        Entry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
+        try
+        {
+            return await work(linked.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new ControlException(
+                ControlExit.Incomplete, "stopping",
+                $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
+        }
     }
 
     private async Task<RestoreOutcome> RunAsync(
@@ -115,21 +172,9 @@ internal sealed class ModelRestorer(
         using var wanted = wants.AddInterest(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
         var selection = RestoreFileSelection.Create(content, request.Files);
-        var intact = await RestoreTargetFolderCheck.FindIntactAsync(selection, request.Folder, report, cancellation);
-        var missing = selection.Except(intact);
-        var fetched = 0L;
-        if (missing.Indexes.Length > 0
-            || Directory.Exists(RestoreStagingFolder.GetFolder(request.Entry, request.Folder)))
-        {
-            using var staging = RestoreStagingFolder.Open(request.Entry, request.Folder);
-            CheckSpace(missing, staging, request.Folder);
-            fetched = await FetchAndVerifyAsync(missing, request.SwarmOnly, staging, report, cancellation);
-            report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
-            await Task.Run(() => Publish(missing, staging, request.Folder), CancellationToken.None);
-        }
-        return new RestoreOutcome(
-            selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
-            [.. missing.Files.Select(file => file.Path)])
+        var outcome = await new RestorePipeline(request.Folder, volumes, report, cancellation).RunAsync(
+            selection, (missing, staging) => FetchAsync(missing, request.SwarmOnly, staging, report, cancellation));
+        return outcome with
         {
             Proof = await CheckCommitProofAsync(content, selection.Files, request.Folder, cancellation),
         };
@@ -178,63 +223,42 @@ internal sealed class ModelRestorer(
         core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? Timings.Real).RestoreTimeoutMs),
         cancellation);
 
-    private void CheckSpace(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
-    {
-        var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
-        if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
-        throw new ControlException(
-            ControlExit.NoSpace, "no-space",
-            $"{selection.Content.Entry.Model} needs {Core.Common.Values.ByteSize.Format(selection.Bytes)}, but " +
-            $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free; free some space or restore to another " +
-            "volume");
-    }
-
-    /// <summary>
-    /// Fetches and verifies the files. If verification fails, rehashes all staged data and retries once, because after
-    /// a system crash the saved progress may include data that never reached the disk.
-    /// </summary>
-    private async Task<long> FetchAndVerifyAsync(
+    private Task<long> FetchAsync(
         RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
     {
-        var fetched = await FetchAsync(selection, swarmOnly, staging, report, cancellation);
-        if (await FindFirstFaultAsync(selection, staging, report, cancellation) is null) return fetched;
-        staging.ForgetVerified();
-        fetched += await FetchAsync(selection, swarmOnly, staging, report, cancellation);
-        if (await FindFirstFaultAsync(selection, staging, report, cancellation) is not { } bad) return fetched;
-        throw new ControlException(
-            ControlExit.VerificationFailed, "verification-failed",
-            $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
-            $"no files were restored, and the downloaded data is in {staging.Folder}");
+        var wasEmpty = staging.GetAllocatedBytes() == 0;
+        var plan = new FetchPlan(
+            selection.Content, staging.Folder,
+            source => new LocalRestoreCopier(source, selection, staging, report).CopyAsync(cancellation),
+            engine => new RestoreDownloader(engine, selection, staging, clock, report))
+        {
+            SwarmOnly = swarmOnly,
+            OnLocalOnlyFailure = wasEmpty ? staging.Delete : null,
+        };
+        return FetchAsync(plan, cancellation);
     }
 
-    private async Task<long> FetchAsync(
-        RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,
-        CancellationToken cancellation)
+    /// <summary>Delivers this node's own pieces, then downloads the rest. Returns the bytes downloaded.</summary>
+    private async Task<long> FetchAsync(FetchPlan plan, CancellationToken cancellation)
     {
-        if (selection.Bytes == 0) return 0;
-        var entry = selection.Content.Entry;
+        var entry = plan.Content.Entry;
         var timeout = await GetTimeoutAsync(cancellation);
         var isCatalogued = await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is not null, cancellation);
-        var wasEmpty = staging.GetAllocatedBytes() == 0;
         var local = await CopyLocalAsync();
         if (local.Incomplete.Count == 0) return 0;
         if (!isCatalogued)
         {
-            if (wasEmpty) staging.Delete();
+            plan.OnLocalOnlyFailure?.Invoke();
             throw CreateLocalOnlyError(entry, local.Incomplete);
         }
-        if (staging.GetAllocatedBytes() > 0) staging.SaveVerified(local.Staged);
 
         using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
-        await using var own = await Task.Run(CreateEngine, cancellation);
+        await using var own = await Task.Run(() => CreateEngine(plan.EngineSettings), cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
         using var origin = new DownloadOriginWebSeed(origins, shim, own);
-        var fetch = new RestoreDownloader(own, selection, staging, clock, report)
-        {
-            Origin = swarmOnly ? null : origin,
-            IsPrivate = await inbox.IsPrivateAsync(cancellation),
-        };
+        var fetch = plan.CreateDownloader(own);
+        (fetch.Origin, fetch.IsPrivate) = (plan.SwarmOnly ? null : origin, await inbox.IsPrivateAsync(cancellation));
         if (await fetch.RunAsync(
             (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, own, key, token), timeout, cancellation))
             return fetch.FetchedBytes;
@@ -242,15 +266,15 @@ internal sealed class ModelRestorer(
         var last = await CopyLocalAsync();
         if (last.Incomplete.Count == 0) return fetch.FetchedBytes;
         throw await CreateStallErrorAsync(
-            entry, staging.Folder, timeout, DescribeStall(fetch, local.FoundDamage || last.FoundDamage), cancellation);
+            entry, plan.StagingFolder, timeout, DescribeStall(fetch, local.FoundDamage || last.FoundDamage),
+            cancellation);
 
         async Task<LocalCopyResult> CopyLocalAsync()
         {
-            var folders = await FindLocalFoldersAsync(selection.Content, timeout, cancellation);
+            var folders = await FindLocalFoldersAsync(plan.Content, timeout, cancellation);
             // If no peer can supply a piece, even unrecorded data is worth reading.
             var replica = isCatalogued ? table.Models.GetValueOrDefault(entry.ModelId) : null;
-            var source = new LocalPieceReader(selection.Content, folders, replica, timeout);
-            return await new LocalRestoreCopier(source, selection, staging, report).CopyAsync(cancellation);
+            return await plan.CopyLocal(new LocalPieceReader(plan.Content, folders, replica, timeout));
         }
     }
 
@@ -269,8 +293,8 @@ internal sealed class ModelRestorer(
         }
     }
 
-    private ITorrentEngine CreateEngine() =>
-        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { DialsTcp = true });
+    private ITorrentEngine CreateEngine(IReadOnlyList<string> settings) =>
+        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { DialsTcp = true, Settings = settings });
 
     /// <inheritdoc cref="RestoreSourceConnector"/>
     private async Task<bool> ConnectAsync(
@@ -322,55 +346,4 @@ internal sealed class ModelRestorer(
         { Peers: 0 } => "no holder can be reached, directly or through a relay: see `weightswarm doctor`",
         _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
     };
-
-    private static async Task<FileVerificationResult?> FindFirstFaultAsync(
-        RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report,
-        CancellationToken cancellation)
-    {
-        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        CreateEmptyFiles(selection.Files, root);
-        var verdicts = await ManifestFileVerifier.VerifyAsync(
-            root, selection.Files, CreateVerifyProgress(report), cancellation);
-        return verdicts.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
-    }
-
-    private static SynchronousProgress CreateVerifyProgress(Action<RestoreProgress> report) =>
-        new(p => report(new RestoreProgress("verifying", p.Bytes, p.TotalBytes, 0, 0, p.File)));
-
-    /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>
-    private static void CreateEmptyFiles(ImmutableArray<ManifestFile> files, string root)
-    {
-        foreach (var file in files.Where(f => f.Bytes == 0))
-        {
-            var path = Path.Combine(root, file.Path);
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            if (!File.Exists(path)) File.Create(path).Dispose();
-        }
-    }
-
-    internal static void Publish(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
-    {
-        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        var published = RestoredFileMover.Publish(root, folder, selection.Files);
-        if (published.Outcome != RestoreMoveStatus.Complete) throw new ControlException(
-            published.Outcome switch
-            {
-                RestoreMoveStatus.Collision => ControlExit.Refused,
-                RestoreMoveStatus.NoSpace => ControlExit.NoSpace,
-                _ => ControlExit.Failure,
-            },
-            published.Outcome switch
-            {
-                RestoreMoveStatus.Collision => "exists",
-                RestoreMoveStatus.NoSpace => "no-space",
-                _ => "publish",
-            }, published.Reason);
-        staging.Delete();
-    }
-
-    /// <summary>Reports progress synchronously on the caller's thread, so that updates arrive in order.</summary>
-    private sealed class SynchronousProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
-    {
-        public void Report(FileHashProgress value) => report(value);
-    }
 }

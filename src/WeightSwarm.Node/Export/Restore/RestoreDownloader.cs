@@ -20,7 +20,7 @@ internal sealed class RestoreDownloader(
     Action<RestoreProgress> report)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
-        _saveTimeout = TimeSpan.FromSeconds(3);
+        _bufferPollInterval = TimeSpan.FromMilliseconds(50), _saveTimeout = TimeSpan.FromSeconds(3);
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
 
     private readonly TorrentPeerUnbanScheduler _bans = new();
@@ -31,9 +31,12 @@ internal sealed class RestoreDownloader(
     private enum RoundEnd { Done, Stalled, LiftBans }
 
     /// <summary>Connects this download to the URL that the model came from; null if that must not be used.</summary>
-    public DownloadOriginWebSeed? Origin { get; init; }
+    public DownloadOriginWebSeed? Origin { get; set; }
 
-    public bool IsPrivate { get; init; }
+    public bool IsPrivate { get; set; }
+
+    /// <summary>Chooses the pieces and takes them out of the staging folder; null to leave them there.</summary>
+    public RestoreBuffer? Buffer { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }
@@ -70,8 +73,9 @@ internal sealed class RestoreDownloader(
         {
             Metainfo = selection.Content.Metainfo.ToEngineBytes(),
             SaveFolder = staging.Files,
-            PiecePriorities = selection.GetPriorities(),
-            VerifiedPieces = staging.LoadVerified(selection.Content.Metainfo) ?? [],
+            PiecePriorities = Buffer is null ? selection.GetPriorities() : await Buffer.FillWindowAsync(cancellation),
+            VerifiedPieces = Buffer is null ? staging.LoadVerified(selection.Content.Metainfo) ?? []
+                : new bool[selection.Content.Metainfo.Pieces],
             Private = IsPrivate,
         }, cancellation);
         try
@@ -92,18 +96,22 @@ internal sealed class RestoreDownloader(
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         var earlier = FetchedBytes;
-        await foreach (var status in poller.PollAsync(_key, _pollInterval, cancellation))
+        await foreach (var status in poller.PollAsync(
+            _key, Buffer is null ? _pollInterval : _bufferPollInterval, _ => false, cancellation))
         {
             (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State is not TorrentState.Checking;
             report(new RestoreProgress(
                 _isChecked ? "fetching" : "checking", status.TotalWantedDoneBytes, status.TotalWantedBytes,
                 status.Peers, status.DownloadBytesPerSecond, ""));
-            if (TorrentPoller.IsComplete(status)) break;
-            if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
+            if (Buffer is not null && _isChecked) await Buffer.ForwardAsync(engine, status, cancellation);
+            if (Buffer?.IsComplete ?? TorrentPoller.IsComplete(status)) break;
+            var sent = Buffer?.SentBytes;
+            if (_bans.ShouldLift(
+                status.TotalDownloadedBytes, sent ?? status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
                 return RoundEnd.LiftBans;
-            // No data arrives while the folder is being hashed, however long that takes.
-            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
+            // No data arrives while the folder is being hashed or the command is busy, however long that takes.
+            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes + (sent ?? 0))) return RoundEnd.Stalled;
             await ConnectAsync(sources, cancellation);
             await SaveIfDueAsync(cancellation);
         }
@@ -125,7 +133,7 @@ internal sealed class RestoreDownloader(
     /// </summary>
     private async Task SaveIfDueAsync(CancellationToken cancellation)
     {
-        if (!_isChecked || clock.Now.MonotonicMs < _saveAtMs) return;
+        if (!_isChecked || Buffer is not null || clock.Now.MonotonicMs < _saveAtMs) return;
         try
         {
             await SaveAsync(cancellation);
@@ -149,7 +157,7 @@ internal sealed class RestoreDownloader(
 
     private async Task SaveAtEndAsync()
     {
-        if (!_isChecked) return;
+        if (!_isChecked || Buffer is not null) return;
         using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
         try
         {

@@ -62,7 +62,7 @@ internal sealed class RestoreStagingFolder : IDisposable
         {
             throw new ControlException(
                 ControlExit.Failure, "not-writable",
-                $"the daemon cannot write to {target}: {e.Message}; choose a folder that it can write to");
+                $"cannot write to {target}: {e.Message}; choose another folder");
         }
     }
 

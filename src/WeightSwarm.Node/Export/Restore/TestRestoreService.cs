@@ -58,12 +58,14 @@ internal sealed class TestRestoreService(
         }
     }
 
-    /// <summary>Removes the files left behind if the daemon was killed during a test restore.</summary>
+    /// <summary>Removes the files left behind if the daemon was killed during a restore.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
             RemoveLeftovers();
+            if (RestoreBuffer.GetParentFolder(state) is var buffers && Directory.Exists(buffers))
+                Directory.Delete(buffers, recursive: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

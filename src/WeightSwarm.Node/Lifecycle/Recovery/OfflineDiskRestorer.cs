@@ -52,7 +52,7 @@ internal sealed class OfflineDiskRestorer(
             var missing = Assemble(needed, staging, cancellation);
             if (missing.Count > 0) return (null, MissingFileRange.FromPieces(content, missing));
             await VerifyStagedAsync(needed, staging, cancellation);
-            ModelRestorer.Publish(needed, staging, target);
+            RestorePipeline.Publish(needed, staging, target);
         }
         return (new RestoreOutcome(
             selected.Indexes.Length, selected.Bytes, 0, intact.Count, [.. needed.Files.Select(file => file.Path)])
@@ -130,7 +130,7 @@ internal sealed class OfflineDiskRestorer(
         RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
     {
         var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);
-        using var reader = new MultiDiskPieceReader(metainfo, model);
+        using var reader = OpenDisks();
         using var staged = new FolderPieceReader(metainfo, staging.Files, metainfo.Pieces);
         List<int> missing = [];
         foreach (var file in needed.Indexes.Select(index => metainfo.Files[index]))
@@ -145,13 +145,24 @@ internal sealed class OfflineDiskRestorer(
                 done += metainfo.GetPieceBytes(piece);
                 report(new RestoreProgress("reading", done, total, 0, 0, file.Path));
                 if (reader.IsIntactIn(staged, piece)) continue;
-                var bytes = reader.Read(piece);
+                var bytes = ReadFromDisks(reader, piece);
                 if (bytes.IsEmpty) missing.Add(piece);
                 else RandomAccess.Write(output, bytes, (piece - file.FirstPiece) * metainfo.PieceLength);
             }
         }
         foreach (var warning in reader.Warnings) warn(warning);
         return missing;
+    }
+
+    // Under sudo, the target is written with the caller's rights, but the disks belong to the service.
+    private MultiDiskPieceReader OpenDisks()
+    {
+        using (FileUserImpersonation.ReadAsRoot()) return new MultiDiskPieceReader(content.Metainfo, model);
+    }
+
+    private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
+    {
+        using (FileUserImpersonation.ReadAsRoot()) return reader.Read(piece);
     }
 
     private async Task VerifyStagedAsync(
@@ -170,18 +181,9 @@ internal sealed class OfflineDiskRestorer(
         IEnumerable<ManifestFile> files, string target, CancellationToken cancellation)
     {
         if (Entry.ProofHash is null) return null;
-        var compared = new CommitComparisonResult(0, 0, "");
-        if (model.ReadProof(Entry) is not { } bytes)
-            return new CommitProofResult(null, compared, "its commit proof is not on these disks");
-        var (proof, problem) = CommitProofProvider.Check(bytes, Entry.Revision, content.Manifest);
-        if (proof is not null)
-        {
-            var paths = files.ToDictionary(file => file.Path, file => Path.Combine(target, file.Path));
-            compared = CommitFileCheck.Run(
-                proof.Chain, f => paths.GetValueOrDefault(f.Path), isHashed: true, cancellation);
-            problem = compared.Fault;
-        }
-        return problem.Length == 0 ? new CommitProofResult(proof, compared, "")
-            : new CommitProofResult(null, compared, $"its commit proof is invalid: {problem}") { IsRejected = true };
+        byte[]? bytes;
+        using (FileUserImpersonation.ReadAsRoot()) bytes = model.ReadProof(Entry);
+        return bytes is null ? CommitProofResult.Miss("its commit proof is not on these disks")
+            : CommitProofProvider.CheckFiles(bytes, content, files, target, cancellation);
     }
 }

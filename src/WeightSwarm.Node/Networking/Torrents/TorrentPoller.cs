@@ -27,8 +27,14 @@ internal sealed class TorrentPoller
 
     /// <summary>Yields the torrent's status at each interval, ending after the one that reports it complete.</summary>
     /// <exception cref="TorrentEngineException">The torrent is no longer in the engine.</exception>
+    public IAsyncEnumerable<TorrentStatus> PollAsync(string key, TimeSpan interval, CancellationToken cancellation) =>
+        PollAsync(key, interval, IsComplete, cancellation);
+
+    /// <summary>Yields the torrent's status at each interval, ending after the one that is the last.</summary>
+    /// <exception cref="TorrentEngineException">The torrent is no longer in the engine.</exception>
     public async IAsyncEnumerable<TorrentStatus> PollAsync(
-        string key, TimeSpan interval, [EnumeratorCancellation] CancellationToken cancellation)
+        string key, TimeSpan interval, Func<TorrentStatus, bool> isLast,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(interval, _clock.Time);
         do
@@ -39,7 +45,7 @@ internal sealed class TorrentPoller
             if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
                 throw _createError(await WaitForErrorAsync(key, status.Error));
             yield return status;
-            if (IsComplete(status)) yield break;
+            if (isLast(status)) yield break;
         }
         while (await timer.WaitForNextTickAsync(cancellation));
     }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Lets one thread of a root process access files as another user. See setfsuid(2).</summary>
+/// <summary>Lets a root process, or one of its threads, access files as another user. See credentials(7).</summary>
 public static class FileUserImpersonation
 {
     private const uint Query = uint.MaxValue;
@@ -35,5 +35,44 @@ public static class FileUserImpersonation
             _ = Libc.SetFileSystemGroup(ownGroup);
             _ = Libc.Syscall(SetGroups, ownGroups.Length, ownGroups);
         }
+    }
+
+    /// <summary>
+    /// Gives every thread of a root process a user's rights instead, until the result is disposed of. Does nothing for
+    /// a null user.
+    /// </summary>
+    /// <exception cref="UnauthorizedAccessException">This process may not change its user.</exception>
+    public static IDisposable? Become(UnixUser? user)
+    {
+        if (user is null || user.Id == FileOwner.CurrentUserId) return null;
+        var (ownGroup, ownGroups) = (Libc.SetFileSystemGroup(Query), new uint[Libc.GetGroups(0, [])]);
+        _ = Libc.GetGroups(ownGroups.Length, ownGroups);
+        var undo = new Undo(() =>
+        {
+            _ = Libc.SetUsers(0, 0, 0);
+            _ = Libc.SetPrimaryGroups(ownGroup, ownGroup, ownGroup);
+            _ = Libc.SetGroups(ownGroups.Length, ownGroups);
+        });
+        // The real id changes too, because access(2) uses it. The saved id allows the way back.
+        if (Libc.SetGroups(user.Groups.Length, [.. user.Groups]) == 0
+            && Libc.SetPrimaryGroups(user.Groups[0], user.Groups[0], ownGroup) == 0
+            && Libc.SetUsers(user.Id, user.Id, 0) == 0) return undo;
+        undo.Dispose();
+        throw new UnauthorizedAccessException($"this process may not act as user {user.Id}");
+    }
+
+    /// <summary>
+    /// Within <see cref="Become"/>, gives this thread root's file permissions back until the result is disposed of.
+    /// Changes nothing otherwise. The work in between must be synchronous.
+    /// </summary>
+    internal static IDisposable ReadAsRoot()
+    {
+        var before = Libc.SetFileSystemUser(0);
+        return new Undo(() => _ = Libc.SetFileSystemUser(before));
+    }
+
+    private sealed class Undo(Action undo) : IDisposable
+    {
+        public void Dispose() => undo();
     }
 }

@@ -110,5 +110,6 @@ public sealed class DiskRestoreTests : IDisposable
 
     private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
         (await RestoreFromDisksHandler.RunAsync(
-            new RestoreRequest { Model = "model", Folder = Target }, disks, _ => { }, _warnings.Add, default)).Missing;
+            new RestoreRequest { Model = "model", Folder = Target }, disks, user: null, _ => { }, _warnings.Add,
+            default)).Missing;
 }

@@ -1,0 +1,52 @@
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// Sends the verified pieces that a command has asked for. Sending waits while the command is slower than the source.
+/// Not thread-safe.
+/// </summary>
+internal sealed class PieceSender(
+    ValidatedModelMetadata content, IEnumerable<int> wanted, IAsyncStreamWriter<TransferEvent> stream)
+{
+    // Below the size at which arrays go to the large object heap.
+    private const int ChunkBytes = 64 << 10;
+
+    private readonly SortedSet<int> _missing = [.. wanted];
+
+    /// <summary>The wanted pieces that have not been sent yet, in ascending order.</summary>
+    public IReadOnlyCollection<int> Missing => _missing;
+
+    public async Task SendAsync(int piece, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        for (var offset = 0; offset < bytes.Length; offset += ChunkBytes)
+        {
+            var data = UnsafeByteOperations.UnsafeWrap(bytes[offset..Math.Min(bytes.Length, offset + ChunkBytes)]);
+            var chunk = new TransferChunk { Piece = (uint)piece, Offset = (uint)offset, Data = data };
+            await stream.WriteAsync(new TransferEvent { Chunk = chunk }, cancellation);
+        }
+        _missing.Remove(piece);
+    }
+
+    /// <summary>Sends the missing pieces that this node has.</summary>
+    public async Task<LocalCopyResult> SendLocalAsync(LocalPieceReader source, CancellationToken cancellation)
+    {
+        foreach (var piece in _missing.ToArray())
+            if (await source.ReadAsync(piece, cancellation) is { IsEmpty: false } bytes)
+                await SendAsync(piece, bytes, cancellation);
+        var metainfo = content.Metainfo;
+        return new LocalCopyResult(
+            [.. _missing.Select(metainfo.GetFileIndex).Distinct().Select(index => metainfo.Files[index])],
+            SliceSet.Create(_missing.Select(content.Entry.GetSliceIndex).Distinct()), _missing.Any(source.IsHeld));
+    }
+
+    public Task ReportAsync(int sources, long bytesPerSecond, CancellationToken cancellation) => stream.WriteAsync(
+        new TransferEvent
+        {
+            Download = new TransferDownload { Sources = (uint)sources, BytesPerSecond = (ulong)bytesPerSecond },
+        }, cancellation);
+}

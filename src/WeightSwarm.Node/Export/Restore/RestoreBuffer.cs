@@ -1,0 +1,129 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// Passes a download on to the command that writes it. The engine writes a window of pieces to sparse files in the
+/// state folder, and each piece is deallocated once it has been sent, so a model of any size needs at most 512 MiB
+/// there, and at most a quarter of the free space.
+/// </summary>
+internal sealed class RestoreBuffer : IDisposable
+{
+    /// <summary>
+    /// The engine must not upload, because the pieces that it believes it has are gone. It must also stay connected
+    /// when it has the whole window, because redialling takes up to 30 seconds.
+    /// </summary>
+    public static readonly ImmutableArray<string> EngineSettings =
+        ["unchoke_slots_limit=0", "allowed_fast_set_size=0", "close_redundant_connections=0"];
+
+    private const long MaxBytes = 512L << 20, FreeSpaceDivisor = 4;
+
+    // An origin gets one request for each run of pieces.
+    private const long RunBytes = 16 << 20, MinRuns = 8;
+
+    private readonly ValidatedModelMetadata _content;
+    private readonly PieceSender _sender;
+    private readonly Func<CancellationToken, Task<SliceSet>> _findSourceless;
+    private readonly PieceWindow _window;
+    private readonly PieceSourceFolder _files;
+    private readonly byte[] _piece;
+    private readonly string _folder;
+
+    /// <exception cref="ControlException">The state folder's volume is too full.</exception>
+    public RestoreBuffer(
+        ValidatedModelMetadata content, PieceSender sender, StateFolder state, IVolumeInspector volumes,
+        Func<CancellationToken, Task<SliceSet>> findSourceless)
+    {
+        var (length, free) = (content.Metainfo.PieceLength, volumes.GetVolume(state.FolderPath)?.FreeBytes ?? 0);
+        var capacity = Math.Min(MaxBytes, free / FreeSpaceDivisor) / length;
+        if (capacity == 0)
+            throw new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"the daemon needs {ByteSize.Format(FreeSpaceDivisor * length)} free in {state.FolderPath} to " +
+                $"download {content.Entry.Model}, but has {ByteSize.Format(free)}; free some space there and run the " +
+                "same command again");
+        var run = Math.Max(1, Math.Min(RunBytes / length, capacity / MinRuns));
+        (_content, _sender, _findSourceless, _piece) = (content, sender, findSourceless, new byte[length]);
+        _window = new PieceWindow(sender.Missing, content.Entry.PiecesPerSlice, (int)capacity, (int)run);
+        _folder = Path.Combine(GetParentFolder(state), Guid.NewGuid().ToString("N"));
+        Staging = RestoreStagingFolder.Open(content.Entry, _folder);
+        _files = new PieceSourceFolder(
+            Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateUncut(content.Metainfo));
+    }
+
+    /// <summary>The folder that the engine writes to.</summary>
+    public RestoreStagingFolder Staging { get; }
+
+    public bool IsComplete => _sender.Missing.Count == 0;
+
+    /// <summary>The bytes passed on so far.</summary>
+    public long SentBytes { get; private set; }
+
+    /// <summary>Returns the folder of all buffers, which a daemon that was killed leaves behind.</summary>
+    public static string GetParentFolder(StateFolder state) => Path.Combine(state.FolderPath, "restore-buffers");
+
+    /// <summary>Fills the window, and returns the engine's priorities for it.</summary>
+    public async Task<byte[]> FillWindowAsync(CancellationToken cancellation)
+    {
+        _window.Fill(await _findSourceless(cancellation));
+        var priorities = new byte[_content.Metainfo.Pieces];
+        foreach (var piece in _window.Active) priorities[piece] = 1;
+        return priorities;
+    }
+
+    /// <summary>Sends the pieces that have arrived, and has the engine fetch others in their place.</summary>
+    /// <exception cref="ControlException">The state folder's disk is faulty.</exception>
+    public async Task ForwardAsync(ITorrentEngine engine, TorrentStatus status, CancellationToken cancellation)
+    {
+        await _sender.ReportAsync(status.Peers, status.DownloadBytesPerSecond, cancellation);
+        var before = _window.Active.ToHashSet();
+        var verified = await engine.GetPiecesAsync(status.Key, cancellation);
+        var arrived = before.Where(piece => verified?[piece] == true).ToList();
+        if (arrived.Count > 0 && !await TryFlushAsync(engine, status.Key, cancellation)) return;
+        foreach (var piece in arrived) await ForwardAsync(piece, cancellation);
+        var priorities = await FillWindowAsync(cancellation);
+        if (!before.SetEquals(_window.Active))
+            await engine.SetPiecePrioritiesAsync(status.Key, priorities, cancellation);
+    }
+
+    public void Dispose()
+    {
+        Staging.Dispose();
+        if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<bool> TryFlushAsync(ITorrentEngine engine, string key, CancellationToken cancellation)
+    {
+        try
+        {
+            await engine.FlushAsync(key, cancellation);
+            return true;
+        }
+        catch (TorrentEngineException)
+        {
+            // A file error occurred, which the engine's next status reports.
+            return false;
+        }
+    }
+
+    private async Task ForwardAsync(int piece, CancellationToken cancellation)
+    {
+        var (metainfo, file) = (_content.Metainfo, _files.Files.GetFile(piece));
+        var (bytes, path) = (_piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece)), Path.Combine(_files.Root, file.Path));
+        if (!_files.TryRead(metainfo, piece, bytes.Span))
+            throw new ControlException(
+                ControlExit.Failure, "disk",
+                $"{_content.Entry.Model}: {path} does not return what was written to it; check its volume and run " +
+                "the same command again");
+        await _sender.SendAsync(piece, bytes, cancellation);
+        _ = Posix.PunchHole(path, (piece - file.FirstPiece) * metainfo.PieceLength, metainfo.PieceLength);
+        _window.Complete(piece);
+        SentBytes += bytes.Length;
+    }
+}

@@ -1,0 +1,118 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>Puts every piece of the selected files in the staging folder. Returns the bytes downloaded.</summary>
+internal delegate Task<long> RestoreFetcher(RestoreFileSelection selection, RestoreStagingFolder staging);
+
+/// <summary>
+/// The steps of a restore in its target folder, whichever process writes there. The pieces are collected in a staging
+/// folder inside the target. Every file is then re-read and checked against its SHA-256 before it is moved to its final
+/// name. The staging folder is kept after a failure so that the next attempt resumes. Intact files already in the
+/// target are kept.
+/// </summary>
+internal sealed class RestorePipeline(
+    string folder, IVolumeInspector volumes, Action<RestoreProgress> report, CancellationToken cancellation)
+    : IProgress<FileHashProgress>
+{
+    /// <summary>Completes when every file is in place and verified.</summary>
+    /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
+    /// space.</exception>
+    public async Task<RestoreOutcome> RunAsync(RestoreFileSelection selection, RestoreFetcher fetch)
+    {
+        var entry = selection.Content.Entry;
+        var intact = await RestoreTargetFolderCheck.FindIntactAsync(selection, folder, report, cancellation);
+        var missing = selection.Except(intact);
+        var fetched = 0L;
+        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStagingFolder.GetFolder(entry, folder)))
+        {
+            using var staging = RestoreStagingFolder.Open(entry, folder);
+            CheckSpace(missing, staging);
+            fetched = await FetchAndVerifyAsync(missing, staging, fetch);
+            report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
+            await Task.Run(() => Publish(missing, staging, folder), CancellationToken.None);
+        }
+        return new RestoreOutcome(
+            selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
+            [.. missing.Files.Select(file => file.Path)]);
+    }
+
+    /// <summary>Compares the folder with the selected files, without modifying anything.</summary>
+    public Task<ImmutableArray<FileVerificationResult>> VerifyAsync(RestoreFileSelection selection) =>
+        ManifestFileVerifier.VerifyAsync(folder, selection.Files, this, cancellation);
+
+    void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
+        report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
+
+    /// <summary>Moves verified files to their final names, and deletes the staging folder.</summary>
+    public static void Publish(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
+    {
+        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
+        var published = RestoredFileMover.Publish(root, folder, selection.Files);
+        if (published.Outcome != RestoreMoveStatus.Complete) throw new ControlException(
+            published.Outcome switch
+            {
+                RestoreMoveStatus.Collision => ControlExit.Refused,
+                RestoreMoveStatus.NoSpace => ControlExit.NoSpace,
+                _ => ControlExit.Failure,
+            },
+            published.Outcome switch
+            {
+                RestoreMoveStatus.Collision => "exists",
+                RestoreMoveStatus.NoSpace => "no-space",
+                _ => "publish",
+            }, published.Reason);
+        staging.Delete();
+    }
+
+    private void CheckSpace(RestoreFileSelection selection, RestoreStagingFolder staging)
+    {
+        var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
+        if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
+        throw new ControlException(
+            ControlExit.NoSpace, "no-space",
+            $"{selection.Content.Entry.Model} needs {ByteSize.Format(selection.Bytes)}, but {folder} has " +
+            $"{ByteSize.Format(free)} free; free some space or restore to another volume");
+    }
+
+    /// <summary>
+    /// Fetches and verifies the files. If verification fails, rehashes all staged data and retries once, because after
+    /// a system crash the saved progress may include data that never reached the disk.
+    /// </summary>
+    private async Task<long> FetchAndVerifyAsync(
+        RestoreFileSelection selection, RestoreStagingFolder staging, RestoreFetcher fetch)
+    {
+        var fetched = selection.Bytes == 0 ? 0 : await fetch(selection, staging);
+        if (await FindFirstFaultAsync(selection, staging) is null) return fetched;
+        staging.ForgetVerified();
+        fetched += selection.Bytes == 0 ? 0 : await fetch(selection, staging);
+        if (await FindFirstFaultAsync(selection, staging) is not { } bad) return fetched;
+        throw new ControlException(
+            ControlExit.VerificationFailed, "verification-failed",
+            $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
+            $"no files were restored, and the downloaded data is in {staging.Folder}");
+    }
+
+    private async Task<FileVerificationResult?> FindFirstFaultAsync(
+        RestoreFileSelection selection, RestoreStagingFolder staging)
+    {
+        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
+        CreateEmptyFiles(selection.Files, root);
+        var verdicts = await ManifestFileVerifier.VerifyAsync(root, selection.Files, this, cancellation);
+        return verdicts.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
+    }
+
+    /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>
+    private static void CreateEmptyFiles(ImmutableArray<ManifestFile> files, string root)
+    {
+        foreach (var file in files.Where(f => f.Bytes == 0))
+        {
+            var path = Path.Combine(root, file.Path);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            if (!File.Exists(path)) File.Create(path).Dispose();
+        }
+    }
+}

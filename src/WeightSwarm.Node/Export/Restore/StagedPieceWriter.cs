@@ -1,0 +1,56 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>Finds the pieces that are in a restore's staging folder, and adds more without an engine.</summary>
+internal sealed class StagedPieceWriter(
+    RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report)
+{
+    private readonly Metainfo _metainfo = selection.Content.Metainfo;
+
+    private string Root => Path.Combine(staging.Files, _metainfo.Name);
+
+    /// <summary>Returns, for each piece of the model, whether an earlier run left it intact.</summary>
+    public async Task<bool[]> FindStagedAsync(CancellationToken cancellation)
+    {
+        if (staging.LoadVerified(_metainfo) is { } recorded) return recorded;
+        var staged = new bool[_metainfo.Pieces];
+        if (staging.GetAllocatedBytes() > 0) await Task.Run(() => HashStaged(staged, cancellation), cancellation);
+        return staged;
+    }
+
+    /// <summary>Writes bytes at an offset within a piece of a file.</summary>
+    /// <exception cref="ControlException">The volume is full or faulty.</exception>
+    public void Write(MetainfoFile file, int piece, long offset, ReadOnlySpan<byte> bytes)
+    {
+        var path = Path.Combine(Root, file.Path);
+        try
+        {
+            if (offset == 0) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var target = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            RandomAccess.Write(target, bytes, (piece - file.FirstPiece) * _metainfo.PieceLength + offset);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw staging.CreateWriteError(path, e.Message, DiskErrorClassifier.IsNoSpace(e));
+        }
+    }
+
+    /// <summary>Hashes the data of an earlier run that left no record of its pieces.</summary>
+    private void HashStaged(bool[] staged, CancellationToken cancellation)
+    {
+        var folder = new PieceSourceFolder(Root, ModelDiskLayout.CreateUncut(_metainfo));
+        var (buffer, done, total) = (new byte[_metainfo.PieceLength], 0L, selection.Bytes);
+        foreach (var file in selection.Indexes.Select(i => _metainfo.Files[i]))
+            foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var bytes = buffer.AsSpan(0, (int)_metainfo.GetPieceBytes(piece));
+                staged[piece] = folder.TryRead(_metainfo, piece, bytes);
+                report(new RestoreProgress("checking", done += bytes.Length, total, 0, 0, file.Path));
+            }
+    }
+}

@@ -1,0 +1,61 @@
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Cli.Connection;
+
+/// <summary>The user with whose rights a restore uses its folder, and whether those are enough.</summary>
+/// <param name="User">The user; null for this process's own rights.</param>
+/// <param name="Folder">The absolute path of the restore's folder.</param>
+/// <param name="IsDenied">Whether the user lacks the permission that the restore needs.</param>
+internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenied)
+{
+    /// <summary>The id of the user who owns the nearest existing folder; null if that is not known.</summary>
+    public uint? FolderOwner { get; private init; }
+
+    /// <summary>Whether the path leads through a symbolic link that a user other than root controls.</summary>
+    public bool HasUserLink { get; private init; }
+
+    /// <summary>
+    /// Chooses the sudo caller. Root without one acts as the user who controls the folder, if any, because that user
+    /// could replace anything in it with a link.
+    /// </summary>
+    public static RestoreWriter Choose(string folder, bool onlyReads, Session session)
+    {
+        var existing = RealPaths.ListParents(folder).Prepend(folder).Select(Inspect).OfType<(uint Owner, bool IsLink)>()
+            .ToList();
+        var user = session.Caller?.User
+            ?? (Session.IsRoot && !onlyReads && existing.Find(entry => entry.Owner != 0).Owner is var owner and not 0
+                ? UnixUser.Find(owner) : null);
+        using var rights = FileUserImpersonation.Become(user);
+        return new RestoreWriter(user, folder, RestoreTransferClient.IsDenied(folder, onlyReads))
+        {
+            FolderOwner = existing is [var nearest, ..] ? nearest.Owner : null,
+            HasUserLink = existing.Exists(entry => entry is { IsLink: true, Owner: not 0 }),
+        };
+    }
+
+    /// <summary>Creates the error for a folder that the user may not write to.</summary>
+    public CliException CreateDeniedError()
+    {
+        var name = User?.Name ?? Environment.UserName;
+        var owner = name.Length > 0 ? name : (User?.Id ?? FileOwner.CurrentUserId).ToString(CultureInfo.InvariantCulture);
+        var own = ShellQuoting.Quote(Path.Exists(Folder) ? Path.Combine(Folder, "restored") : Folder);
+        return new CliException(ExitCode.Failure, "not-writable",
+            $"the user '{owner}' may not write to '{Folder}': choose another folder" + (HasUserLink ? ""
+                : $", or create one with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` and restore into it"));
+    }
+
+    private static (uint Owner, bool IsLink)? Inspect(string path)
+    {
+        try
+        {
+            return FileMetadata.Read(path) is { } entry
+                ? (FileOwner.GetUserId(path), entry.Kind == FileKind.Link) : null;
+        }
+        catch (IOException)
+        {
+            // A parent is closed, as a user's FUSE mount is even to root.
+            return null;
+        }
+    }
+}
