@@ -38,7 +38,7 @@ internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenie
     public CliException CreateDeniedError()
     {
         var name = User?.Name ?? Environment.UserName;
-        var owner = name.Length > 0 ? name : (User?.Id ?? FileOwner.CurrentUserId).ToString(CultureInfo.InvariantCulture);
+        var owner = name.Length > 0 ? name : $"{User?.Id ?? FileOwner.CurrentUserId}";
         var own = ShellQuoting.Quote(Path.Exists(Folder) ? Path.Combine(Folder, "restored") : Folder);
         return new CliException(ExitCode.Failure, "not-writable",
             $"the user '{owner}' may not write to '{Folder}': choose another folder" + (HasUserLink ? ""

@@ -43,7 +43,8 @@ internal static partial class TextWrapper
     private static IEnumerable<string> SplitToken(Match token, int columns) =>
         token.Groups["whole"].Success || GetWidth(token.Value) <= columns
             ? [token.Value]
-            : token.Value.Split(' ', StringSplitOptions.RemoveEmptyEntries).SelectMany(word => SplitWord(word, columns));
+            : token.Value.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .SelectMany(word => SplitWord(word, columns));
 
     private static IEnumerable<string> SplitWord(string word, int columns)
     {

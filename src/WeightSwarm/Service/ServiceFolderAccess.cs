@@ -116,7 +116,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToRead(real, files));
     }
 
-    /// <summary>Lets the service's user read a folder, and returns the systemd directives that make it visible.</summary>
+    /// <summary>Lets the service's user read a folder, and returns the systemd directives that show it.</summary>
     /// <exception cref="CliException">The folder cannot be made readable.</exception>
     public async Task<IEnumerable<string>> OpenAsync(ServiceReadableFolder folder)
     {

@@ -101,7 +101,8 @@ internal sealed class ServiceFolderOpener(Session session, HostMachine machine, 
         if (folder.Volume is { IsWritable: false } volume)
             yield return $"remount {volume.MountPoint} and add it to /etc/fstab; its file system has no file " +
                 "owners, so the service can then write anywhere on that disk";
-        yield return folder.Exists ? $"let the service write to {folder.Path}" : $"create {folder.Path} for the service";
+        yield return folder.Exists ? $"let the service write to {folder.Path}"
+            : $"create {folder.Path} for the service";
         foreach (var change in Describe(folder.Acls)) yield return change;
     }
 

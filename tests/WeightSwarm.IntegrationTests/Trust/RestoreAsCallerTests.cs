@@ -49,7 +49,8 @@ public sealed class RestoreAsCallerTests(LoneDonor donor) : IClassFixture<LoneDo
                 Directory.CreateSymbolicLink(Path.Combine(place, link), victim);
                 (await RunResult.RunAsync("chown", ["-hR", $"{User}", place])).Succeeded();
 
-                (await RunAsync(_swarm[0], "restore", "org/links", Path.Combine(place, "out"))).Failed(1, "not-writable");
+                (await RunAsync(_swarm[0], "restore", "org/links", Path.Combine(place, "out")))
+                    .Failed(1, "not-writable");
 
                 Assert.Empty(Directory.GetFileSystemEntries(victim));
             }

@@ -75,11 +75,12 @@ internal sealed class RestoreHandler(
         // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
         while (await restorer.RunUntilStoppedAsync(entry, token => requests.MoveNext(token), cancellation))
         {
-            if (requests.Current.Pieces.Length != (entry.Pieces + 7) / 8)
+            var bits = requests.Current.Pieces.ToByteArray();
+            if (bits.Length != (entry.Pieces + 7) / 8)
                 throw ControlException.Usage(
                     "bad-pieces",
-                    $"{entry.Model} has {entry.Pieces} pieces, but the list has {requests.Current.Pieces.Length} bytes");
-            var wanted = new BitArray(requests.Current.Pieces.ToByteArray());
+                    $"{entry.Model} has {entry.Pieces} pieces, but their list has {bits.Length} bytes");
+            var wanted = new BitArray(bits);
             var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
             var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);
             await responseStream.WriteAsync(

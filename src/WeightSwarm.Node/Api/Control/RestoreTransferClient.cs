@@ -24,7 +24,7 @@ public sealed class RestoreTransferClient
 
     private RestoreTransferClient(AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, TransferOffer offer)
     {
-        // The paths in the metadata are validated here too: a compromised daemon must not choose where the caller writes.
+        // Validated here too, because a compromised daemon must not choose the paths that the caller writes to.
         var (content, problem) = RecordBodyCodec.ParseEntry(offer.Entry.Span) is { } entry
             ? ModelMetadataProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
             : (null, "the daemon sent an invalid catalogue entry");
@@ -103,6 +103,7 @@ public sealed class RestoreTransferClient
             _selection.Content.Entry.ProofHash is null ? null
             : _offer.Proof.IsEmpty ? _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
                 : CommitProofResult.Miss(_offer.ProofProblem)
-            : CommitProofProvider.CheckFiles(_offer.Proof.ToByteArray(), _selection.Content, files, folder, cancellation);
+            : CommitProofProvider.CheckFiles(
+                _offer.Proof.ToByteArray(), _selection.Content, files, folder, cancellation);
     }
 }

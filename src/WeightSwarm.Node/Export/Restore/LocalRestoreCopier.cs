@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Export.Restore;
 /// <param name="Incomplete">The selected files that still lack a piece.</param>
 /// <param name="MissingSlices">The slices of the pieces that they lack.</param>
 /// <param name="FoundDamage">Whether one of those pieces is in a slice that this node holds.</param>
-internal sealed record LocalCopyResult(IReadOnlyList<MetainfoFile> Incomplete, SliceSet MissingSlices, bool FoundDamage);
+internal sealed record LocalCopyResult(
+    IReadOnlyList<MetainfoFile> Incomplete, SliceSet MissingSlices, bool FoundDamage);
 
 /// <summary>
 /// Copies every piece that this node has from its own folders into a restore's staging folder. No BitTorrent engine is

@@ -115,7 +115,8 @@ internal sealed class RestoreBuffer : IDisposable
     private async Task ForwardAsync(int piece, CancellationToken cancellation)
     {
         var (metainfo, file) = (_content.Metainfo, _files.Files.GetFile(piece));
-        var (bytes, path) = (_piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece)), Path.Combine(_files.Root, file.Path));
+        var bytes = _piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
+        var path = Path.Combine(_files.Root, file.Path);
         if (!_files.TryRead(metainfo, piece, bytes.Span))
             throw new ControlException(
                 ControlExit.Failure, "disk",
