@@ -54,7 +54,6 @@ internal static class OpenCommand
             return WriteRedirectPage(address, environment) is { } own
                 && (await machine.Run("sh", ["-c", LaunchScript, "sh", own], session.Cancellation)).Code == 0;
         if (session.Caller is not { User: var user }) return false;
-        // Read first, because the caller may not read the environment of sudo.
         var desktop = _desktopVariables.Where(name => environment(name) is not null)
             .ToDictionary(name => name, name => environment(name)!);
         if (FileUserImpersonation.Run(user, () => WriteRedirectPage(address, desktop.GetValueOrDefault))

@@ -8,6 +8,9 @@ internal sealed class SudoCaller
 {
     private readonly Func<string, string?> _environment;
 
+    // The variables that the user had before sudo removed most of them. Read at once, because only root can.
+    private readonly ImmutableDictionary<string, string> _original = ReadOriginalEnvironment();
+
     private SudoCaller(UnixUser user, Func<string, string?> environment) => (User, _environment) = (user, environment);
 
     public UnixUser User { get; }
@@ -19,9 +22,6 @@ internal sealed class SudoCaller
 
     /// <summary>Absolute path of the user's home folder; empty if there is no account.</summary>
     public string Home => User.Home;
-
-    /// <summary>The variables that the user had before sudo removed most of them.</summary>
-    private ImmutableDictionary<string, string> Original => field ??= ReadOriginalEnvironment();
 
     /// <summary>Returns the caller; null unless this process is root on behalf of another user.</summary>
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
@@ -41,9 +41,9 @@ internal sealed class SudoCaller
     {
         "HOME" when Home.Length > 0 => Home,
         "USER" or "LOGNAME" => Name,
-        "PATH" => Original.GetValueOrDefault(name) ?? _environment(name),
-        "XDG_RUNTIME_DIR" => Original.GetValueOrDefault(name) ?? FormattableString.Invariant($"/run/user/{Id}"),
-        _ => _environment(name) ?? Original.GetValueOrDefault(name),
+        "PATH" => _original.GetValueOrDefault(name) ?? _environment(name),
+        "XDG_RUNTIME_DIR" => _original.GetValueOrDefault(name) ?? FormattableString.Invariant($"/run/user/{Id}"),
+        _ => _environment(name) ?? _original.GetValueOrDefault(name),
     };
 
     private static uint ParseId(string text) =>

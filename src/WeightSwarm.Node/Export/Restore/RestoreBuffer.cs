@@ -27,6 +27,9 @@ internal sealed class RestoreBuffer : IDisposable
     // An origin gets one request for each run of pieces.
     private const long RunBytes = 16 << 20, MinRuns = 8;
 
+    // About once a second, because the check runs on the core's thread.
+    private const int FillsPerSourceCheck = 20;
+
     private readonly ValidatedModelMetadata _content;
     private readonly PieceSender _sender;
     private readonly Func<CancellationToken, Task<SliceSet>> _findSourceless;
@@ -34,6 +37,8 @@ internal sealed class RestoreBuffer : IDisposable
     private readonly PieceSourceFolder _files;
     private readonly byte[] _piece;
     private readonly string _folder;
+    private SliceSet _sourceless = SliceSet.Empty;
+    private long _fills;
 
     /// <exception cref="ControlException">The state folder's volume is too full.</exception>
     public RestoreBuffer(
@@ -71,7 +76,8 @@ internal sealed class RestoreBuffer : IDisposable
     /// <summary>Fills the window, and returns the engine's priorities for it.</summary>
     public async Task<byte[]> FillWindowAsync(CancellationToken cancellation)
     {
-        _window.Fill(await _findSourceless(cancellation));
+        if (_fills++ % FillsPerSourceCheck == 0) _sourceless = await _findSourceless(cancellation);
+        _window.Fill(_sourceless);
         var priorities = new byte[_content.Metainfo.Pieces];
         foreach (var piece in _window.Active) priorities[piece] = 1;
         return priorities;
