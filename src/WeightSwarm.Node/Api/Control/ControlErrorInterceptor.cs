@@ -28,6 +28,15 @@ internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interce
             return true;
         });
 
+    public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context, DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
+        InvokeAsync(async () =>
+        {
+            await continuation(requestStream, responseStream, context);
+            return true;
+        });
+
     private async Task<T> InvokeAsync<T>(Func<Task<T>> handler)
     {
         await startup.Ready.WaitAsync(_startupWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
