@@ -48,6 +48,8 @@ internal sealed class DaemonConnection : IDisposable
         }
         catch (SocketException e)
         {
+            if (e.SocketErrorCode == SocketError.AccessDenied && stateFolder == StateFolder.SystemPath)
+                PendingGroupMembership.RestartIfMember(StateFolder.SystemUser);
             throw CreateUnreachableError(stateFolder, path, e.SocketErrorCode);
         }
         return new DaemonConnection(path, clock, cancellation);
@@ -84,12 +86,12 @@ internal sealed class DaemonConnection : IDisposable
     {
         var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
-        {
-            var join = $"sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}";
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
                 $"you do not have permission to control the daemon for '{stateFolder}': use sudo, or "
-                + (isSystem ? $"join its group with '{join}' and log in again" : $"run as the user who owns '{path}'"));
-        }
+                + (isSystem
+                    ? "get access with `sudo weightswarm setup`. To only join its group, run `sudo usermod -aG " +
+                        $"{StateFolder.SystemUser} {Environment.UserName}` and log in again"
+                    : $"run as the user who owns '{path}'"));
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"
             : $"'weightswarm --state {ShellQuoting.Quote(stateFolder)} daemon', or use the system service with " +
