@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Cli.Setup;
 
 namespace WeightSwarm.Cli;
 
@@ -11,10 +12,11 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
 {
     private static readonly string[] _names =
     [
+        "setup",
         "daemon", "network", "invite", "donate", "donations", "drain", "unshare", "labels", "add", "adopt", "jobs",
         "proposals", "withdraw", "ls", "find", "show", "health", "status", "doctor", "open", "peers", "plan", "why",
         "decline", "declined", "accept", "restore", "export", "verify", "limits", "env", "config", "notify", "pause",
-        "resume", "pin", "unpin", "service", "version", "completion", "manual",
+        "resume", "acknowledge", "pin", "unpin", "service", "version", "completion", "manual",
     ];
 
     private static readonly Dictionary<string, string> _aliases = new()
@@ -34,6 +36,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
 
     private Command? Create(string name) => name switch
     {
+        "setup" => SetupCommand.Create(commandLine, machine),
         "daemon" => daemon is null ? null : DaemonCommand.Create(commandLine, daemon),
         "network" => NetworkCommand.Create(commandLine),
         "invite" => InviteCommand.Create(commandLine),
@@ -71,6 +74,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "notify" => NotifyCommand.Create(commandLine),
         "pause" => PauseCommand.Create(commandLine),
         "resume" => ResumeCommand.Create(commandLine),
+        "acknowledge" => AcknowledgeCommand.Create(commandLine),
         "service" => ServiceCommand.Create(commandLine, machine),
         "version" => VersionCommand.Create(commandLine),
         "completion" => CompletionCommand.Create(commandLine),

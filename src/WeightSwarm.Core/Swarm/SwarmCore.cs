@@ -311,6 +311,8 @@ public sealed class SwarmCore
     public int SessionCount => _parts.Gossip.SessionCount;
     /// <summary>Whether this node is behind NAT: peers have tried to dial it and none succeeded.</summary>
     public bool IsBehindNat => _parts.Gossip.Reachability.IsBehindNat;
+    /// <summary>Whether a peer has dialled this node successfully at its current address.</summary>
+    public bool HasBeenDialled => _parts.Gossip.Reachability is { IPv4.Reached: true } or { IPv6.Reached: true };
     /// <summary>This node's IPv4 address as peers see it, or null.</summary>
     public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.ObservedAddress;
     /// <summary>Currently banned peers.</summary>

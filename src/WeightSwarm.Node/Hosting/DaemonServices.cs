@@ -174,6 +174,7 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<DiagnosticCollector>()
         .AddSingleton<PortForwardingAdvice>()
+        .AddSingleton<SingleCopyAcknowledgement>()
         .AddSingleton<LatestDiagnostics>()
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()

@@ -74,11 +74,11 @@ internal static class ManualPage
             .SH DESCRIPTION
             Each node runs a daemon, usually as the system service
             .BR weightswarm .
-            The other commands talk to it. Donate disk space with
-            .BR donate ,
-            join a network with
-            .BR "network join" ,
-            and download a model with
+            The other commands talk to it. Join a network and donate disk space with
+            .BR setup ,
+            preserve a model with
+            .BR add ,
+            and get it back with
             .BR restore .
             .SH OPTIONS
 

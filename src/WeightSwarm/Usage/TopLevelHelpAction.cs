@@ -8,9 +8,12 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
 {
     private static readonly (string Heading, string[] Verbs)[] _groups =
     [
-        ("Get started", ["network", "invite", "donate", "add"]),
+        ("Get started", ["setup", "network", "invite", "donate", "add"]),
         ("Monitor the node",
-            ["open", "status", "doctor", "notify", "health", "ls", "show", "jobs", "peers", "donations"]),
+            [
+                "open", "status", "doctor", "acknowledge", "notify", "health", "ls", "show", "jobs", "peers",
+                "donations",
+            ]),
         ("Restore, use and verify models", ["restore", "env", "export", "find", "verify"]),
         ("Control what this node shares",
             [

@@ -15,7 +15,7 @@ public sealed class NetworkRemedyTests
         rig.State = newcomer.State;
         var problem = await rig.WaitForAsync("no-network");
 
-        await rig.RunAsync(problem.Command, ("INVITE", await rig.Swarm.InviteAsync()));
+        await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
 
         await rig.Swarm.WaitForPeersAsync(newcomer, 1);
         await rig.AssertResolvedAsync(problem);
@@ -56,6 +56,19 @@ public sealed class NetworkRemedyTests
         var guest = await AcceptInviteAsync(rig, await rig.RunAsync(problem.Command));
 
         await rig.AssertResolvedAsync(problem, holder: guest);
+    }
+
+    [RemedyFact("single-copy")]
+    public async Task SingleCopy_AcknowledgeAndUndo()
+    {
+        await using var rig = await RemedyRig.StartAsync(copies: 2);
+        var problem = await rig.WaitForAsync("model-at-risk");
+
+        await rig.RunAsync(problem.FindCommand("acknowledge"));
+
+        await rig.AssertResolvedAsync(problem);
+        await rig.RunAsync((await rig.WaitForAsync("single-copy")).FindCommand("--undo"));
+        await rig.WaitForAsync("model-at-risk");
     }
 
     [RemedyFact("nobody-online")]

@@ -44,6 +44,9 @@ internal sealed class FakeControl : Control.ControlBase
     public override Task<OffersReply> OfferModels(OfferSelection request, ServerCallContext context) =>
         ReplyOnceAsync<OffersReply>(request, context);
 
+    public override Task<SingleCopyReply> AcknowledgeSingleCopy(SingleCopyRequest request, ServerCallContext context) =>
+        ReplyOnceAsync<SingleCopyReply>(request, context);
+
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
         ReplyOnceAsync<InviteReply>(request, context);
 

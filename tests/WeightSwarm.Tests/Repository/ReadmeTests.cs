@@ -16,8 +16,8 @@ public class ReadmeTests
         using var recording = new RecordingTerminal();
         var root = new CommandLine(recording.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0)).Root;
         var named = Pages().SelectMany(Code)
-            .SelectMany(code => Regex.Matches(code, @"\bweightswarm((?: --?[\w-]+(?: [A-Z]+)?)*(?: [a-z]+)+)"))
-            .Select(match => Regex.Matches(match.Groups[1].Value, "(?<= )[a-z]+(?= |$)").Select(word => word.Value))
+            .SelectMany(code => Regex.Matches(code, @"\bweightswarm((?: --?[\w-]+(?: [A-Z]+)?)*(?: [a-z][a-z-]*)+)"))
+            .Select(match => Regex.Matches(match.Groups[1].Value, "(?<= )[a-z][a-z-]*").Select(word => word.Value))
             .ToArray();
         Assert.True(named.Length >= 50, $"the pages name only {named.Length} commands");
         RepositoryFiles.AssertNone("a page names a command that does not exist",

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -15,7 +16,7 @@ internal sealed class ControlService(
     NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
     OpenDashboardHandler web,
     FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving,
-    CatalogueSubmissionHandler offers)
+    SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -47,6 +48,14 @@ internal sealed class ControlService(
 
     public override Task<OffersReply> OfferModels(OfferSelection request, ServerCallContext context) =>
         offers.OfferAsync(request, context.CancellationToken);
+
+    public override async Task<SingleCopyReply> AcknowledgeSingleCopy(
+        SingleCopyRequest request, ServerCallContext context)
+    {
+        if (request.Acknowledged) await singleCopy.AcknowledgeAsync(context.CancellationToken);
+        else singleCopy.Withdraw();
+        return new SingleCopyReply { Acknowledged = request.Acknowledged };
+    }
 
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
         network.InviteAsync(request, context.CancellationToken);

@@ -55,6 +55,7 @@ internal sealed class StatusHandler(
     {
         if (core is null) return null;
         if (core.Nodes.TryGetValue(core.Self, out var own)) reply.Endpoints.AddRange(own.Endpoints.Select(MapEndpoint));
+        reply.Reach?.Dialled = core.HasBeenDialled;
         if (core.View is { } view)
         {
             reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);

@@ -15,21 +15,23 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
 internal sealed class ModelDiagnostics(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    Clock clock) : IDiagnosticSource
+    SingleCopyAcknowledgement singleCopy, Clock clock) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
         if (await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is not { } reach) return [];
         return CheckModels(
-            SwarmViewLocalSpaceUpdater.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text);
+            SwarmViewLocalSpaceUpdater.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
+            singleCopy.AppliesTo(reach.View));
     }
 
     internal static IEnumerable<Diagnostic> CheckModels(
-        SwarmView view, Instant now, HolderReachability? reach = null, bool isFounder = false, string portAdvice = "")
+        SwarmView view, Instant now, HolderReachability? reach = null, bool isFounder = false, string portAdvice = "",
+        bool acceptsSingleCopy = false)
     {
         reach ??= new HolderReachability(view, new NodeConnectivity(view, [], []));
-        if (CheckAtRisk(view, now, reach, isFounder, portAdvice) is { } risk) yield return risk;
+        if (CheckAtRisk(view, now, reach, isFounder, portAdvice, acceptsSingleCopy) is { } risk) yield return risk;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
@@ -52,10 +54,12 @@ internal sealed class ModelDiagnostics(
     }
 
     private static Diagnostic? CheckAtRisk(
-        SwarmView view, Instant now, HolderReachability reach, bool isFounder, string portAdvice)
+        SwarmView view, Instant now, HolderReachability reach, bool isFounder, string portAdvice,
+        bool acceptsSingleCopy)
     {
         var endangered = HealthReport.FromView(view, now).Models
-            .Where(m => m.Risk is ModelLossRisk.Critical or ModelLossRisk.Lost && m.Entry.Slices > 0).ToList();
+            .Where(m => m.Risk == ModelLossRisk.Lost || m.Risk == ModelLossRisk.Critical && !acceptsSingleCopy)
+            .Where(m => m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
         var next = new NextReplicaTimeEstimator(view, now);
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
@@ -78,7 +82,7 @@ internal sealed class ModelDiagnostics(
                 ? subnet.Remedy
             : risk == ModelLossRisk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
                 ? $"Find out why: `weightswarm why {ShellQuoting.Quote(first.Model)}`"
-            : NetworkDiagnostics.InviteRemedy;
+            : NetworkDiagnostics.GetInviteRemedy(view);
         return new Diagnostic(DiagnosticKinds.ModelAtRisk, "", text, remedy)
         {
             Items = [.. stuck.Select(m => m.Entry.Model)],

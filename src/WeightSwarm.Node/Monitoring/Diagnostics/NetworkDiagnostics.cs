@@ -11,9 +11,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 internal sealed class NetworkDiagnostics(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    Clock clock) : IDiagnosticSource
+    SingleCopyAcknowledgement singleCopy, Clock clock) : IDiagnosticSource
 {
-    public const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
+    private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
     // When a stream to another node was last seen open, monotonic milliseconds.
     private long _linkedMs = clock.Now.MonotonicMs;
@@ -25,6 +25,7 @@ internal sealed class NetworkDiagnostics(
         var now = clock.Now;
         if (isLinked || !isMember) Interlocked.Exchange(ref _linkedMs, now.MonotonicMs);
         if (!isMember) return [NoNetwork];
+        if (view is not null && singleCopy.AppliesTo(view)) return [SingleCopyAcknowledgement.Note];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
         if (view is not null) view = SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger);
         var membership = CheckMembership(view, now, silentMs, ports.Text);
@@ -37,8 +38,12 @@ internal sealed class NetworkDiagnostics(
 
     private static Diagnostic NoNetwork => new(
         DiagnosticKinds.NoNetwork, "", "This node is not in a network, so it is not preserving any models",
-        "Join one with a member's invite, `weightswarm network join INVITE`, or create one with `weightswarm network " +
-        "create NAME`");
+        "Run `weightswarm setup`, which joins or creates a network and donates disk space. To only join one: " +
+        "`weightswarm network join INVITE`");
+
+    /// <summary>Returns the remedy for having too few nodes.</summary>
+    public static string GetInviteRemedy(SwarmView view) => SingleCopyAcknowledgement.IsAlone(view)
+        ? $"{InviteRemedy}. Or, to use this machine on its own: `weightswarm acknowledge single-copy`" : InviteRemedy;
 
     /// <summary>
     /// Returns the most important network problem of a node that has joined a network; null if there is none.
@@ -64,7 +69,7 @@ internal sealed class NetworkDiagnostics(
                 DiagnosticKinds.NoSpareNode, "",
                 "This node is alone in its network, so its models have no other copy" + (portAdvice.Length == 0 ? ""
                     : $". If someone has already used an invite, their node cannot reach this one. {portAdvice}"),
-                InviteRemedy);
+                GetInviteRemedy(view));
         if (others.TrueForAll(node => node.AbsentSinceMs is not null)
             || silentMs > view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses)
             return new Diagnostic(

@@ -55,6 +55,7 @@ internal sealed class NodeStore : IDisposable
         Unshared = new UnsharedModelStore(database);
         ConfiguredDonations = new ConfiguredDonatedFolderStore(database);
         Notices = new NotificationStore(database);
+        SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
         ClosedCleanly = database.Read(
             session => session.GetMeta(CleanKey)) != 0;
@@ -116,6 +117,7 @@ internal sealed class NodeStore : IDisposable
     public PeerReputationStore Reputation { get; }
     public ConfiguredDonatedFolderStore ConfiguredDonations { get; }
     public NotificationStore Notices { get; }
+    public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
     public FailureDomainLabelStore Labels { get; }
     /// <summary>Test restore results.</summary>

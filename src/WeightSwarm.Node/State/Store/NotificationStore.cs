@@ -48,6 +48,10 @@ internal sealed class NotificationStore
         return true;
     });
 
+    /// <summary>Removes a kind of problem from every recipient's history.</summary>
+    public void ForgetProblem(string name) =>
+        _database.Write("DELETE FROM told_trouble WHERE name = $name", ("$name", name));
+
     public NotificationHistory GetHistory(string address) => _database.Read(session =>
     {
         var diagnostics = session.Query(

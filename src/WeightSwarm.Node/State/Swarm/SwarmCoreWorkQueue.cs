@@ -35,7 +35,7 @@ internal sealed class SwarmCoreWorkQueue
 
     public static ControlException NoNetwork() => new(
         ControlExit.Refused, "no-network",
-        "this node belongs to no network yet: create one with `weightswarm network create NAME`, or join one with " +
+        "this node belongs to no network yet: run `weightswarm setup`, or only `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
 
     /// <summary>

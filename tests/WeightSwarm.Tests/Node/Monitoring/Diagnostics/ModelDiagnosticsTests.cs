@@ -26,6 +26,17 @@ public sealed class ModelDiagnosticsTests
     }
 
     [Fact]
+    public void AcceptedSingleCopy_IsNotReported_ButALostPartIs()
+    {
+        var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 1);
+        var lost = Assert.Single(
+            ModelDiagnostics.CheckModels(swarm.Holds(1, 0).SeenBy(1), SwarmFixture.Now, acceptsSingleCopy: true));
+        Assert.Contains("is lost", lost.Text, StringComparison.Ordinal);
+        Assert.Empty(
+            ModelDiagnostics.CheckModels(swarm.Holds(1, 0, 1).SeenBy(1), SwarmFixture.Now, acceptsSingleCopy: true));
+    }
+
+    [Fact]
     public void LastCopy_OfNewlyAddedModel_IsNotReported()
     {
         var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0)

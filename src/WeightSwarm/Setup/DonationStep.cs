@@ -1,0 +1,105 @@
+using WeightSwarm.Cli.Commands;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>Offers the machine's disks and a size, and donates the space.</summary>
+internal sealed class DonationStep(Session session, HostMachine machine, SetupPrompt prompt)
+{
+    /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
+    public static void Validate(SetupOptions options)
+    {
+        if (options.Donate is { } size) ParseSize(size);
+    }
+
+    /// <summary>Returns the daemon's warnings about the donation.</summary>
+    public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
+    {
+        if (options.Donate is { } given)
+            return ParseSize(given) is { } size ? await DonateAsync(size with { Path = options.Folder ?? "" }) : [];
+        if (status.Donations.Count > 0 && options.Folder is null)
+        {
+            prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
+            if (!await prompt.ConfirmAsync("Donate another disk, or change a size?", fallback: false)) return [];
+        }
+        var disks = options.Folder is null && prompt.IsInteractive ? await OfferDisksAsync(status.StateFolder) : [];
+        IReadOnlyList<string> warnings = [];
+        await prompt.RetryAsync(async () =>
+        {
+            if ((disks.Count == 0 ? options.Folder ?? "" : await AskFolderAsync(disks)) is not { } folder) return;
+            var answer = await prompt.AskAsync(
+                "Size to donate, such as 500GB or 50%, or 'none'", await SuggestSizeAsync(folder, status));
+            if (ParseSize(answer) is { } size) warnings = await DonateAsync(size with { Path = folder });
+        });
+        return warnings;
+    }
+
+    /// <summary>Returns half of the free space, rounded down to two digits, as a size that can be typed.</summary>
+    internal static string SuggestSize(long freeBytes)
+    {
+        var (megabytes, scale) = (freeBytes / 2 / 1_000_000, 1L);
+        while (megabytes / scale >= 100) scale *= 10;
+        return megabytes == 0 ? SetupOptions.None
+            : ByteSize.FormatCompact(megabytes / scale * scale * 1_000_000).Replace(" ", "", StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns null for no donation. Unlike in <c>donate</c>, 0 does not take an existing one back.</summary>
+    private static DonateArguments? ParseSize(string text)
+    {
+        if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
+        var size = DonateArguments.Parse(text, null, null, out var problem);
+        if (problem.Length > 0) throw new CliException(ExitCode.Usage, "usage", problem);
+        return size.Bytes == 0 ? null : size;
+    }
+
+    private async Task<IReadOnlyList<Disk>> OfferDisksAsync(string stateFolder)
+    {
+        var disks = await DiskFinder.FindAsync(machine, stateFolder, session.Terminal.Clock, session.Cancellation);
+        prompt.Introduce(
+            "Models are stored in disk space that you donate. The node uses a folder of its own, never exceeds the " +
+            "size, and gives the space back when you ask.");
+        var table = new Table(">#", "DISK", "TYPE", ">FREE");
+        foreach (var (index, disk) in disks.Index())
+            table.Add($"{index + 1}", disk.MountPoint, disk.Type, ByteSize.FormatCompact(disk.FreeBytes));
+        session.Terminal.CreateErrorOutput().Table(table);
+        return disks;
+    }
+
+    /// <summary>Returns an absolute path, an empty string for the default folder, or null for no donation.</summary>
+    private async Task<string?> AskFolderAsync(IReadOnlyList<Disk> disks)
+    {
+        var roomiest = disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1;
+        var answer = await prompt.AskAsync("Number of a disk, a folder's full path, or 'none'", $"{roomiest}");
+        if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
+        if (Path.IsPathRooted(answer)) return Path.GetFullPath(answer);
+        if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
+            throw new CliException(
+                ExitCode.Usage, "usage", $"'{answer}' is neither a number in the list nor a path that starts with /");
+        return disks[number - 1] is { HoldsState: false } chosen
+            ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";
+    }
+
+    /// <summary>For a folder that is already donated, suggests leaving it as it is.</summary>
+    private async Task<string> SuggestSizeAsync(string folder, StatusReply status)
+    {
+        var path = Path.TrimEndingDirectorySeparator(
+            folder.Length == 0 ? Path.Combine(status.StateFolder, "donation") : folder);
+        if (status.Donations.FirstOrDefault(
+            known => known.Path == path || known.Path == Path.Combine(path, ServiceSandbox.Subfolder)) is { } donation)
+        {
+            prompt.Introduce($"You already donate {SetupReport.FormatDonations([donation])}; 'none' keeps that.");
+            return SetupOptions.None;
+        }
+        return SuggestSize(await DiskFinder.GetFreeBytesAsync(
+            machine.ResolvePath(path), session.Terminal.Clock, session.Cancellation));
+    }
+
+    private async Task<IReadOnlyList<string>> DonateAsync(DonateArguments size)
+    {
+        var request = new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = size.Path };
+        return (await DonateCommand.DonateAsync(request, yes: !prompt.IsInteractive, session, machine)).Warnings;
+    }
+}

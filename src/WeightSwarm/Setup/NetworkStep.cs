@@ -1,0 +1,87 @@
+using WeightSwarm.Cli.Commands;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>Joins or creates a network, unless the node already has one.</summary>
+internal sealed class NetworkStep(Session session, SetupPrompt prompt)
+{
+    /// <summary>Returns the result of contacting the members; null if no invite was used.</summary>
+    /// <exception cref="CliException">The options describe a network other than the current one.</exception>
+    public async Task<JoinOutcome?> RunAsync(SetupOptions options, NetworkInfo? current)
+    {
+        if (options.Invite is { } invite) return await JoinAsync(invite, options.At, current);
+        if (current is not null) RequireSame(options, current);
+        else if (options.Create is { } name) await CreateAsync(name, options.Private);
+        else return await AskAsync(options.Private);
+        return null;
+    }
+
+    private async Task<JoinOutcome?> AskAsync(bool isPrivate)
+    {
+        JoinOutcome? outcome = null;
+        if (!isPrivate)
+        {
+            prompt.Introduce(
+                "A network is a group of machines that keep copies of the same models. To join one, you need an " +
+                "invite from a member.");
+            await prompt.RetryAsync(async () =>
+            {
+                if (await prompt.AskAsync("Paste an invite, or press Enter to start a network") is { Length: > 0 } text)
+                    outcome = await JoinAsync(text, [], current: null) ?? new JoinOutcome();
+            });
+        }
+        if (outcome is not null) return outcome;
+        await prompt.RetryAsync(async () => await CreateAsync(
+            await prompt.AskAsync("Name of the new network", Environment.MachineName),
+            isPrivate || !await prompt.ConfirmAsync("May anyone download its models by BitTorrent?", fallback: true)));
+        return null;
+    }
+
+    private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
+    {
+        var invite = NetworkInvite.Parse(text, out var problem)
+            ?? throw new CliException(ExitCode.Usage, "bad-invite", problem);
+        if (current is not null && current.NetworkId != invite.Network.ToString())
+            throw CreateHasNetworkError(current, $"to switch, run `weightswarm network join {invite}`");
+        using var daemon = await session.ConnectAsync();
+        var request = new JoinNetworkRequest { Invite = text, At = { at, FindAtOptions(text) } };
+        var reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
+        if (reply.HasLocalModels && current is null)
+            await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: false);
+        return reply.Join;
+    }
+
+    /// <summary>Returns the hosts in a pasted <c>network join</c> command, as <c>invite</c> prints it.</summary>
+    private static IEnumerable<string> FindAtOptions(string text)
+    {
+        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return words.Skip(1).Where((_, index) => words[index] == "--at");
+    }
+
+    private async Task CreateAsync(string name, bool isPrivate)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.CreateNetworkAsync(
+            new CreateNetworkRequest { Name = name, Private = isPrivate }, daemon.Streaming());
+        if (reply.HasLocalModels) await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: false);
+    }
+
+    private static void RequireSame(SetupOptions options, NetworkInfo current)
+    {
+        if ((options.Create is null || options.Create == current.Name) && (!options.Private || current.Private)) return;
+        var name = options.Create is { } wanted ? ShellQuoting.Quote(wanted) : "NAME";
+        throw CreateHasNetworkError(
+            current,
+            $"to start another, run `weightswarm network leave`, then `weightswarm network create {name}" +
+            $"{(options.Private ? " --private" : "")}`");
+    }
+
+    private static CliException CreateHasNetworkError(NetworkInfo current, string remedy) => new(
+        ExitCode.Refused, "has-network",
+        "this node already belongs to the " + (current.CharterKnown
+            ? $"{(current.Private ? "private" : "public")} network '{current.Name}'" : $"network {current.NetworkId}") +
+        $", so nothing was changed; {remedy}");
+}

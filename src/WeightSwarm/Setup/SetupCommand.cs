@@ -1,0 +1,160 @@
+using Grpc.Core;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>
+/// <c>setup</c>: takes a new node to the point where models can be added. Each step starts from the node's current
+/// state, so the command can be interrupted and repeated. It never leaves a network or takes a donation back.
+/// </summary>
+internal static class SetupCommand
+{
+    private static readonly TimeSpan _startupPoll = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create(CommandLine commandLine, HostMachine machine)
+    {
+        var invite = CreateOption("--invite", "INVITE", "Join the network of this invite");
+        var at = new Option<string[]>("--at")
+        {
+            Description = "With --invite, also look for a member at this address or DNS name; may be repeated",
+            HelpName = "HOST:PORT",
+        };
+        var create = CreateOption("--create", "NAME", "Create a network with this name");
+        var isPrivate = new Option<bool>("--private")
+        {
+            Description = "Let only the new network's members download its models; otherwise anyone can",
+        };
+        var donate = CreateOption(
+            "--donate", "SIZE", "Donate a size such as 500GB, or 50% or 'all' of the free space, or 'none'");
+        var folder = CreateOption(
+            "--folder", "PATH", "Folder or disk to donate space in (default: 'donation' in the state folder)");
+        var user = CreateOption("--user", "USER", "Let this user control the service without sudo, or 'none'");
+        var singleCopy = new Option<string>("--single-copy")
+        {
+            Description = "Whether you accept having a single copy of each model, on a machine that is used alone",
+        }.AcceptOnlyFromAmong("yes", "no");
+        var yes = new Option<bool>("--yes", "-y")
+        {
+            Description = "Do not ask, and take the default for what is neither specified nor set up: a new public " +
+            "network, half of the free space, and access for the user who ran sudo",
+        };
+        var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
+        {
+            invite, at, create, isPrivate, donate, folder, user, singleCopy, yes,
+        };
+        commandLine.Bind(command, parsed => new SetupOptions
+        {
+            Invite = parsed.GetValue(invite),
+            At = parsed.GetValue(at) ?? [],
+            Create = parsed.GetValue(create),
+            Private = parsed.GetValue(isPrivate),
+            Donate = parsed.GetValue(donate),
+            Folder = parsed.GetValue(folder) is { } path ? Path.GetFullPath(path) : null,
+            User = parsed.GetValue(user),
+            SingleCopy = parsed.GetValue(singleCopy) is { } answer ? answer == "yes" : null,
+            Yes = parsed.GetValue(yes),
+        }, (options, session) => RunAsync(options, session, machine));
+        return command;
+    }
+
+    private static Option<string> CreateOption(string name, string helpName, string description)
+    {
+        var option = new Option<string>(name) { Description = description, HelpName = helpName };
+        // An unset shell variable must not turn into a default.
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value.Length: 0 }]) result.AddError($"{name} is empty: specify {helpName}");
+        });
+        return option;
+    }
+
+    private static async Task<ExitCode> RunAsync(SetupOptions options, Session session, HostMachine machine)
+    {
+        RejectConflicts(options);
+        var prompt = new SetupPrompt(session, options.Yes);
+        var access = new UserAccessStep(session, machine, prompt);
+        DonationStep.Validate(options);
+        await access.ValidateAsync(options.User);
+        session.AfterInterrupt = SetupPrompt.AfterInterrupt;
+        var status = await GetStatusAsync(session);
+        if (!prompt.HasAnswers) RequireAnswers(options, status);
+
+        var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);
+        var warnings = await new DonationStep(session, machine, prompt).RunAsync(options, status);
+        var user = await access.RunAsync(options.User);
+        // Opening a folder to the service restarts it.
+        await AcknowledgeSingleCopyAsync(options.SingleCopy, await GetStatusAsync(session), session, prompt);
+        var reachability = await ReachabilityCheck.RunAsync(session, join);
+        if (prompt.IsInteractive) session.PrintMessage("");
+        SetupReport.Print(session, await GetStatusAsync(session), reachability, user, warnings);
+        return ExitCode.Ok;
+    }
+
+    private static void RejectConflicts(SetupOptions options)
+    {
+        var conflict = options switch
+        {
+            { Invite: not null, Create: not null } => "specify either --invite or --create, not both",
+            { Invite: not null, Private: true } => "--private applies only to a new network, not with --invite",
+            { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node on its own, not with --invite",
+            { Invite: null, At.Count: > 0 } => "--at requires --invite",
+            _ => null,
+        };
+        if (conflict is not null) throw new CliException(ExitCode.Usage, "usage", conflict);
+    }
+
+    private static void RequireAnswers(SetupOptions options, StatusReply status)
+    {
+        List<string> missing = [];
+        if (status.Network is null && options is { Invite: null, Create: null })
+            missing.Add("--invite INVITE or --create NAME");
+        if (options.Donate is null && (status.Donations.Count == 0 || options.Folder is not null))
+            missing.Add("--donate SIZE or --donate none");
+        if (missing.Count == 0) return;
+        throw new CliException(
+            ExitCode.Usage, "usage",
+            "setup cannot ask questions without a terminal or with --json, so nothing was changed; add --yes to take " +
+            "the defaults, or specify:")
+        {
+            Details = missing,
+        };
+    }
+
+    private static async Task AcknowledgeSingleCopyAsync(
+        bool? answer, StatusReply status, Session session, SetupPrompt prompt)
+    {
+        var isAlone = status is { Network.CharterKnown: true, NodesKnown: 0 };
+        if (answer is null && isAlone && !SetupReport.HasSingleCopy(status))
+        {
+            prompt.Introduce(
+                "Until someone joins, each model has a single copy. If you will use this machine on its own, accept " +
+                "that now, and only new problems will be reported.");
+            if (await prompt.ConfirmAsync("Accept having a single copy?", fallback: false)) answer = true;
+        }
+        if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: this node is not alone.");
+        else if (answer is { } acknowledged)
+        {
+            using var daemon = await session.ConnectAsync();
+            await daemon.Client.AcknowledgeSingleCopyAsync(
+                new SingleCopyRequest { Acknowledged = acknowledged }, daemon.Unary());
+        }
+    }
+
+    /// <summary>Returns the node's status, waiting for a daemon that is still starting.</summary>
+    private static async Task<StatusReply> GetStatusAsync(Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        for (var isFirst = true; ; isFirst = false)
+            try
+            {
+                return await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
+            }
+            catch (RpcException e) when (e.Trailers.GetValue(ControlChannel.StartingTrailer) is not null)
+            {
+                if (isFirst) session.PrintHint("Waiting for the daemon to start.");
+                await Task.Delay(_startupPoll, session.Terminal.Clock, session.Cancellation);
+            }
+    }
+}

@@ -1,0 +1,32 @@
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>The answers given on the command line. Null means that the question is still open.</summary>
+internal sealed record SetupOptions
+{
+    /// <summary>The value of <c>--donate</c> and <c>--user</c> that skips the step.</summary>
+    public const string None = "none";
+
+    public string? Invite { get; init; }
+
+    /// <summary>Further addresses of members, as HOST or HOST:PORT.</summary>
+    public IReadOnlyList<string> At { get; init; } = [];
+
+    /// <summary>The name of the network to create.</summary>
+    public string? Create { get; init; }
+
+    public bool Private { get; init; }
+
+    /// <summary>A size as for <c>donate</c>, or <see cref="None"/>.</summary>
+    public string? Donate { get; init; }
+
+    /// <summary>Absolute path of the folder to donate in.</summary>
+    public string? Folder { get; init; }
+
+    /// <summary>The account to give access to the service, or <see cref="None"/>.</summary>
+    public string? User { get; init; }
+
+    public bool? SingleCopy { get; init; }
+
+    /// <summary>Whether to take the default for every open question.</summary>
+    public bool Yes { get; init; }
+}

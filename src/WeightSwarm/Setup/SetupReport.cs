@@ -1,0 +1,50 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>Prints the node's state after <c>setup</c>, and the next step.</summary>
+internal static class SetupReport
+{
+    public static bool HasSingleCopy(StatusReply status) =>
+        status.Troubles.Any(problem => problem.Name == DiagnosticKinds.SingleCopy.Name);
+
+    public static string FormatDonations(IEnumerable<DonationInfo> donations) => string.Join(", ", donations.Select(
+        donation => $"{ByteSize.FormatCompact(donation.QuotaBytes)} in {donation.Path}" +
+            (donation.State == "present" ? "" : $" ({donation.State})")));
+
+    /// <summary>Prints the result. <paramref name="user"/> is the account that has access, or null.</summary>
+    public static void Print(
+        Session session, StatusReply status, Reachability reachability, string? user, IReadOnlyList<string> warnings) =>
+        session.Print("setup",
+            json =>
+            {
+                NetworkReport.WriteFields(json, status.Network);
+                DonatedFolderReport.WriteFields(json, status.Donations);
+                json.WriteOptional("user", user ?? "");
+                json.WriteBoolean("single_copy", HasSingleCopy(status));
+                json.WriteString("reachability", reachability.State);
+                json.WriteStrings("advice", reachability.Advice);
+                json.WriteStrings("warnings", warnings);
+            },
+            text =>
+            {
+                NetworkReport.WriteText(text, status.Network);
+                text.Fact("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
+                foreach (var warning in warnings) text.Fact("Warning", warning);
+                if (user is not null) text.Fact("Access", $"{user} can run weightswarm without sudo");
+                if (HasSingleCopy(status)) text.Fact("Copies", "you have accepted having a single copy");
+                text.Fact("Reachable", reachability.Text);
+                text.Notes(reachability.Advice);
+                text.Line();
+                // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
+                Action<string> suggest = user is not null && user == session.Caller?.Name
+                    ? text.Unwrapped : line => text.Line(line);
+                suggest(status.Donations.Count == 0
+                    ? "Next, share a model that is on this machine: `weightswarm add FOLDER`"
+                    : "Next, add a model from Hugging Face: `weightswarm add ORG/MODEL`");
+                if (status is { Network.CharterKnown: true, NodesKnown: 0 } && !HasSingleCopy(status))
+                    suggest("For a second copy, invite someone: `weightswarm invite`");
+            });
+}

@@ -1,0 +1,174 @@
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Cli.Setup;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Setup;
+
+/// <summary>The questions of <c>setup</c>, and the requests that the answers cause.</summary>
+public sealed class SetupTests : IDisposable
+{
+    private static readonly string _invite = new NetworkInvite(new NetworkId(Hash256.Compute([1])), []).ToString();
+
+    private readonly FakeMachine _machine = new(isRoot: false);
+    private readonly StatusReply _status = new() { StateFolder = "/state" };
+
+    public SetupTests()
+    {
+        Directory.CreateDirectory(_machine.Root + "/proc/self");
+        File.WriteAllText(
+            _machine.Root + "/proc/self/mountinfo",
+            "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 8:17 / /mnt/disk2 rw - xfs /dev/sdb1 rw\n");
+    }
+
+    public void Dispose() => _machine.Dispose();
+
+    [Fact]
+    public async Task Answers_CreateAPrivateNetwork_OnTheChosenDisk()
+    {
+        var (result, changes) = await RunAsync("\nhome\nn\n2\n50 GB\ny\n");
+        Assert.Equal(0, result.Code);
+        Assert.Matches(@"2 +/mnt/disk2 +xfs", result.Error);
+        Assert.Equal(
+            [
+                new CreateNetworkRequest { Name = "home", Private = true },
+                new DonateRequest { Bytes = 50_000_000_000, Path = "/mnt/disk2/weightswarm" },
+                new SingleCopyRequest { Acknowledged = true },
+            ],
+            changes);
+    }
+
+    [Fact]
+    public async Task BadAnswers_AreAskedAgain()
+    {
+        var pasted = $"weightswarm network join {_invite} --at nas.example.org";
+        var (result, changes) = await RunAsync($"wsw1typo\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n");
+        Assert.Equal(0, result.Code);
+        Assert.All(
+            ["mistyped", "'7' is neither", "has no unit", "does not fit"],
+            reason => Assert.Contains(reason, result.Error, StringComparison.Ordinal));
+        Assert.Equal(
+            [
+                new JoinNetworkRequest { Invite = pasted, At = { "nas.example.org" } },
+                new DonateRequest { Bytes = 1_000_000_000 },
+            ],
+            changes);
+    }
+
+    [Fact]
+    public async Task EndOfInput_IsNotAnAnswer()
+    {
+        var (result, changes) = await RunAsync("");
+        Assert.Equal(130, result.Code);
+        Assert.Empty(changes);
+    }
+
+    [Theory]
+    [InlineData("\n\n")]
+    [InlineData("y\n1\n\n\n")]
+    [InlineData("y\n1\n0\n\n")]
+    public async Task NodeThatIsSetUp_IsNotChanged_ByEnterOrZero(string answers)
+    {
+        _status.Network = new NetworkInfo { CharterKnown = true };
+        _status.Donations.Add(new DonationInfo { Path = "/state/donation", QuotaBytes = 1000, State = "draining" });
+        var (result, changes) = await RunAsync(answers);
+        Assert.Equal(0, result.Code);
+        Assert.Empty(changes);
+    }
+
+    [Fact]
+    public async Task Yes_UsesTheDefaultFolder_AndAcknowledgesNothing()
+    {
+        var (result, changes) = await RunAsync(null, "--yes");
+        Assert.Equal((0, 2), (result.Code, changes.Count));
+        Assert.Equal(new CreateNetworkRequest { Name = Environment.MachineName }, changes[0]);
+        Assert.Empty(Assert.IsType<DonateRequest>(changes[1]).Path);
+    }
+
+    [Theory]
+    [InlineData(null, "", "--invite INVITE or --create NAME")]
+    [InlineData("\n\n\n\n\n\n", "--json", "--donate SIZE")]
+    [InlineData(null, "--create a", "--donate SIZE")]
+    [InlineData(null, "--create a --donate 500", "has no unit")]
+    [InlineData(null, "--create a --invite b", "not both")]
+    [InlineData(null, "--invite b --private", "--private")]
+    [InlineData(null, "--invite b --donate 1GB", "an invite starts with")]
+    [InlineData(null, "--create a --donate 1GB --user anna", "only to the system service")]
+    public async Task MissingOrBadOptions_ChangeNothing(string? answers, string options, string message)
+    {
+        var (result, changes) = await RunAsync(answers, options.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(2, result.Code);
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+        Assert.Empty(changes);
+    }
+
+    [Fact]
+    public async Task EmptyInvite_DoesNotStartANetwork()
+    {
+        var (result, changes) = await RunAsync(null, "--yes", "--invite", "");
+        Assert.Equal(2, result.Code);
+        Assert.Empty(changes);
+    }
+
+    [Theory]
+    [InlineData(1_000_000, "none")]
+    [InlineData(130_000_000, "65MB")]
+    [InlineData(72_500_000_000, "36GB")]
+    [InlineData(999_999_999_999, "490GB")]
+    [InlineData(3_990_000_000_000, "1.9TB")]
+    public void SuggestedSize_IsHalfTheFreeSpace_RoundedDown(long free, string size) =>
+        Assert.Equal(size, DonationStep.SuggestSize(free));
+
+    [Theory]
+    [InlineData(false, "", "untested")]
+    [InlineData(true, "", "reachable")]
+    [InlineData(false, "ports-closed", "closed")]
+    [InlineData(true, "nobody-online", "no-member")]
+    public void Reachability_IsClaimedOnlyAfterAConnection(bool dialled, string problem, string state)
+    {
+        _status.Reach = new ReachInfo { Dialled = dialled, OutsidePort = 6890 };
+        _status.Troubles.Add(new TroubleInfo { Name = problem });
+        Assert.Equal(state, ReachabilityCheck.Evaluate(_status, join: null).State);
+    }
+
+    private async Task<(CliResult Result, List<IMessage> Changes)> RunAsync(string? answers, params string[] options)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        List<IMessage> changes = [];
+        daemon.Control.Replies = _ =>
+        {
+            var request = daemon.Control.Requests[^1];
+            var reply = Apply(request);
+            if (request is not StatusRequest) changes.Add(request);
+            return new[] { reply }.ToAsyncEnumerable();
+        };
+        var run = new CliRun
+        {
+            IsTerminal = answers is not null,
+            Answers = answers,
+            Machine = _machine.Machine,
+            Width = 200,
+        };
+        return (await daemon.RunAsync(run, ["setup", .. options]), changes);
+    }
+
+    private IMessage Apply(IMessage request)
+    {
+        if (request is CreateNetworkRequest or JoinNetworkRequest)
+        {
+            _status.Network = new NetworkInfo { CharterKnown = true };
+            _status.NodesKnown = request is JoinNetworkRequest ? 1u : 0;
+            return new NetworkReply { Network = _status.Network };
+        }
+        return request switch
+        {
+            DonateRequest { Bytes: > 1UL << 50 } =>
+                throw new RpcException(new Status(StatusCode.FailedPrecondition, "it does not fit")),
+            DonateRequest => new DonationsReply(),
+            SingleCopyRequest => new SingleCopyReply(),
+            _ => _status,
+        };
+    }
+}

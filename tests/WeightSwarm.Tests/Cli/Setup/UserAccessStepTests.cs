@@ -1,0 +1,59 @@
+using WeightSwarm.Cli;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Cli.Setup;
+
+namespace WeightSwarm.Tests.Cli.Setup;
+
+public sealed class UserAccessStepTests
+{
+    [Theory]
+    [InlineData("\n", false, null, "anna", true)]
+    [InlineData("n\n", false, null, "anna", false)]
+    [InlineData(null, false, null, "anna", false)]
+    [InlineData(null, true, null, "anna", true)]
+    [InlineData(null, false, "anna", "anna", true)]
+    [InlineData(null, true, "none", "anna", false)]
+    [InlineData(null, true, null, "anna weightswarm", false)]
+    public async Task User_IsAddedToTheGroup_OnlyWithConsent(
+        string? answers, bool yes, string? named, string groups, bool isAdded)
+    {
+        using var machine = new FakeMachine();
+        using var terminal = new RecordingTerminal(isTerminal: true, answers);
+        terminal.Variables["SUDO_USER"] = "anna";
+        machine.Results["id "] = new ExternalProgramResult(0, groups);
+
+        await CreateStep(terminal, machine, yes).RunAsync(named);
+
+        Assert.Equal(isAdded, machine.Runs.Contains("gpasswd --add anna weightswarm"));
+    }
+
+    [Theory]
+    [InlineData(true, 1, "no-such-user")]
+    [InlineData(false, 0, "needs-root")]
+    public async Task UserWhoCannotBeAdded_IsRejected(bool isRoot, int lookupCode, string code)
+    {
+        using var machine = new FakeMachine(isRoot: isRoot);
+        using var terminal = new RecordingTerminal();
+        machine.Results["id "] = new ExternalProgramResult(lookupCode, "anna");
+        var error = await Assert.ThrowsAsync<CliException>(
+            () => CreateStep(terminal, machine, yes: false).ValidateAsync("anna"));
+        Assert.Equal(code, error.Code);
+    }
+
+    [Fact]
+    public async Task RestartedCommand_KeepsItsArguments_ThroughBothShells()
+    {
+        string[] words = ["it's", "two  words", "$HOME `id` \\n", "", "*", "line\nbreak"];
+        var command = PendingGroupMembership.FormatCommand("anna", ["printf", "<%s>", .. words])
+            .Replace("/usr/bin/sg 'anna'", "sh", StringComparison.Ordinal);
+        var result = await HostMachine.Current.Run("sh", ["-c", command], CancellationToken.None);
+        Assert.Equal(string.Concat(words.Select(word => $"<{word}>")), result.Output);
+    }
+
+    private static UserAccessStep CreateStep(RecordingTerminal terminal, FakeMachine machine, bool yes)
+    {
+        var session = new Session(terminal.Terminal, false, false, "/var/lib/weightswarm", CancellationToken.None);
+        return new UserAccessStep(session, machine.Machine, new SetupPrompt(session, yes));
+    }
+}
