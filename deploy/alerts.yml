@@ -11,8 +11,11 @@ groups:
           summary: "The node on {{ $labels.instance }} is down"
           description: "Start it with `sudo systemctl start weightswarm`; its log says why it ended."
 
+      # After `weightswarm acknowledge single-copy`, only lost models count.
       - alert: WeightSwarmLastCopy
-        expr: sum by(job, instance) (weightswarm_models{risk=~"critical|lost"}) > 0
+        expr: >-
+          sum by(job, instance) (weightswarm_models{risk="lost"} or (weightswarm_models{risk="critical"}
+          unless on(job, instance) weightswarm_troubles{name="single-copy"} > 0)) > 0
         for: 1h
         labels: {severity: critical}
         annotations:

@@ -32,6 +32,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'weightswarm_models{job="weightswarm", instance="nas", risk="critical"}', values: '2x200'}
+      - {series: 'weightswarm_models{job="weightswarm", instance="nas", risk="lost"}', values: '0x100 1x100'}
+      - {series: 'weightswarm_troubles{job="weightswarm", instance="nas", name="single-copy"}', values: '1x200'}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: WeightSwarmLastCopy}
+      - eval_time: 180m
+        alertname: WeightSwarmLastCopy
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weightswarm, instance: nas}
+            exp_annotations:
+              summary: "Models with one copy or none: 1"
+              description: "`weightswarm health` names them, and `weightswarm why MODEL` what is in the way of more."
+
+  - interval: 1m
+    input_series:
       - {series: 'weightswarm_troubles{instance="nas", name="disk-fails", gravity="danger"}', values: '1x30 _x30'}
       - {series: 'weightswarm_troubles{instance="nas", name="disk-full", gravity="attention"}', values: '1x30 _x30'}
       - {series: 'weightswarm_troubles{instance="nas", name="ports-closed", gravity="note"}', values: '1x60'}
