@@ -1,4 +1,4 @@
-# The packages of deploy/build. Source it; needs common.sh and publish.
+# The packages of deploy/build. Source it; needs common.sh, debian-root.sh and compile-steps.sh.
 # shellcheck shell=bash disable=SC2154
 
 out=$root/out
@@ -14,89 +14,158 @@ read_version() {
     version+=+$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 }
 
-# A copy of the program in $program, to which a package may add.
+# Copies the program to $program and adds the libtorrent that it was compiled against. The system's own cannot be used:
+# Debian 13's has the same soname, but was built with another Boost, whose types have other sizes.
 stage_program() {
+  local library=$sysroot/usr/lib/$machine-linux-gnu/libtorrent-rasterbar.so.2.0
   read_version
-  publish
-  program=$out/staged
-  rm -rf "$program"
-  cp --recursive "$published" "$program"
+  need_dotnet
+  [ "$build" = no ] || compile
+  [ -x "$published/weightswarm" ] || fail "$published/weightswarm is missing: run this without --no-build"
+  scratch=$(mktemp --directory "$out/staged.XXXXXX")
+  trap 'rm -rf "$scratch"' EXIT
+  program=$scratch/program
+  cp --recursive --dereference "$published" "$program"
+  cp --dereference "$library" "$program/"
+  chmod a-x "$program"/lib*.so*
+  "$machine-linux-gnu-strip" --strip-unneeded "$program"/lib*.so
+  chmod --recursive u=rwX,go=rX "$program"
 }
 
-# write_docs FOLDER: whose work this is, under which terms, and the rules for Prometheus.
+# write_docs FOLDER: the licences of the program and of what it bundles, and the rules for Prometheus.
 write_docs() {
   local dotnet
   dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
   install -D --mode=0644 "$root/LICENSE" "$1/copyright"
   install --mode=0644 "$root/deploy/alerts.yml" "$1/"
-  install -D --mode=0644 "$dotnet/ThirdPartyNotices.txt" "$1/dotnet-notices.txt"
+  install --mode=0644 "$dotnet/ThirdPartyNotices.txt" "$1/dotnet-notices.txt"
+  install --mode=0644 "$sysroot/usr/share/doc/libtorrent-rasterbar2.0/copyright" "$1/libtorrent-copyright.txt"
+}
+
+# install_program TREE: puts the program, its command and its licences into a root file system.
+install_program() {
+  mkdir -p "$1"/usr/{bin,lib}
+  cp --recursive "$program" "$1/usr/lib/weightswarm"
+  ln -s ../lib/weightswarm/weightswarm "$1/usr/bin/weightswarm"
+  write_docs "$1/usr/share/doc/weightswarm"
 }
 
 make_deb() {
   stage_program
-  local tree=$out/deb share=$out/deb/usr/share architecture shell file
-  architecture=$(dpkg --print-architecture)
-  rm -rf "$tree"
-  mkdir -p "$tree"/usr/{bin,lib/systemd/system,share/man/man1} "$tree/DEBIAN"
-  cp --recursive "$program" "$tree/usr/lib/weightswarm"
-  ln -s ../lib/weightswarm/weightswarm "$tree/usr/bin/weightswarm"
-  install --mode=0644 "$root/deploy/weightswarm.service" "$tree/usr/lib/systemd/system/"
-  write_docs "$share/doc/weightswarm"
-  "$program/weightswarm" manual | gzip -n9 >"$share/man/man1/weightswarm.1.gz"
+  local tree=$scratch/deb share=$scratch/deb/usr/share shell file libraries
+  # Debian requires an address. The project has none, and .invalid is reserved for saying so.
+  local maintainer="The WeightSwarm contributors <${DEBEMAIL:-maintainers@weightswarm.invalid}>"
+  [[ ${DEBEMAIL:-} != *'<'* ]] || maintainer=$DEBEMAIL
+  install_program "$tree"
+  install -D --mode=0644 "$root/deploy/weightswarm.service" "$tree/usr/lib/systemd/system/weightswarm.service"
+  write_changelog "$share/doc/weightswarm" "$maintainer"
+  mkdir -p "$share/man/man1" "$tree/DEBIAN"
+  run_program manual | gzip -n9 >"$share/man/man1/weightswarm.1.gz"
   for file in bash:bash-completion/completions/weightswarm zsh:zsh/vendor-completions/_weightswarm \
     fish:fish/vendor_completions.d/weightswarm.fish; do
     shell=${file%%:*} file=$share/${file#*:}
     mkdir -p "$(dirname "$file")"
-    "$program/weightswarm" completion "$shell" >"$file"
+    run_program completion "$shell" >"$file"
   done
-  chmod --recursive u=rwX,go=rX "$tree"
-
-  install --mode=0755 "$root"/deploy/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"
-  sed "s/@version@/$version/; s/@architecture@/$architecture/; s/@libraries@/$(libraries)/
+  libraries=$(list_libraries)
+  (cd "$tree" && find ./* -path ./DEBIAN -prune -o -type f -printf '%p\0' | cut -z -c 3- | LC_ALL=C sort -z |
+    xargs -0 md5sum >DEBIAN/md5sums)
+  sed "s/@version@/$version/; s/@architecture@/$architecture/; s/@libraries@/$libraries/
+    s/@maintainer@/${maintainer//[\/&\\]/\\&}/
     s/@size@/$(du --summarize --apparent-size --block-size=1024 "$tree/usr" | cut -f 1)/" \
     "$root/deploy/debian/control" >"$tree/DEBIAN/control"
-  deb=$out/weightswarm_${version}_$architecture.deb
-  dpkg-deb --root-owner-group -Zxz --build "$tree" "$deb" >/dev/null
-  rm -rf "$tree"
-  say "Built $deb: install it with 'sudo apt install $deb'"
+  cp "$root"/deploy/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"
+  chmod --recursive u=rwX,go=rX "$tree"
+  chmod 0755 "$tree"/DEBIAN/{postinst,prerm,postrm}
+  result=$out/weightswarm_${version}_$architecture.deb
+  dpkg-deb --root-owner-group -Zxz --build "$tree" "$result" >/dev/null
+  report "install it with 'sudo apt install $result'"
 }
 
-# The Debian packages that the program's libraries come from, with the versions that they were built against.
-libraries() {
-  local scratch
-  scratch=$(mktemp --directory)
-  mkdir "$scratch/debian"
-  printf 'Source: weightswarm\n\nPackage: weightswarm\nArchitecture: any\n' >"$scratch/debian/control"
-  (cd "$scratch" && dpkg-shlibdeps --ignore-missing-info -l"$program" -O \
-    "$program"/{weightswarm,lib*.so} 2>/dev/null) | sed 's/^shlibs:Depends=//'
-  rm -r "$scratch"
+# write_changelog FOLDER MAINTAINER: the release notes, and a Debian changelog that refers to them.
+write_changelog() {
+  gzip -n9 <"$root/docs/CHANGELOG.md" >"$1/NEWS.gz"
+  printf 'weightswarm (%s) unstable; urgency=medium\n\n  * See NEWS.gz in this folder.\n\n -- %s  %s\n' \
+    "$version" "$2" "$(date --utc --rfc-email --date="@${SOURCE_DATE_EPOCH:-$EPOCHSECONDS}")" |
+    gzip -n9 >"$1/changelog.gz"
+}
+
+# The Debian packages with the libraries that the program loads. dpkg-shlibdeps knows only this machine's architecture.
+list_libraries() {
+  local files=("$program"/weightswarm "$program"/lib*.so*) library glibc gcc
+  for library in $(readelf --dynamic "${files[@]}" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
+    case "$library" in
+      ld-linux-* | lib[cm].so.6 | libdl.so.2 | libpthread.so.0 | libgcc_s.so.1 | libstdc++.so.6) ;;
+      libssl.so.3 | libcrypto.so.3 | libz.so.1) ;;
+      *) [ -e "$program/$library" ] || fail "the program needs $library: add its package to list_libraries" ;;
+    esac
+  done
+  glibc=$(readelf --version-info "${files[@]}" | grep -oP 'Name: GLIBC_\K[0-9.]+' | sort --version-sort | tail -n 1)
+  gcc=$("$machine-linux-gnu-g++" -dumpversion)
+  echo "libc6 (>= $glibc), libgcc-s1, libssl3 (>= 3.0.0), libstdc++6 (>= $gcc), zlib1g"
 }
 
 make_tar() {
   stage_program
-  local name library
-  name=weightswarm-$version-$(uname -m)
-  # Other distributions have another version of libtorrent, or none.
-  library=$(ldd "$program/libweightswarm_torrent.so" | awk '$1 ~ /^libtorrent-rasterbar/ { print $3 }')
-  cp --dereference "$library" "$program/"
+  local name=weightswarm-$version-$machine
   write_docs "$program"
-  cat "/usr/share/doc/$(dpkg-query --search "$(realpath "$library")" | cut -d : -f 1)/copyright" \
-    >"$program/libtorrent-copyright.txt"
-  tar --create --gzip --file "$out/$name.tar.gz" --directory "$out" --transform "s,^staged,$name," --sort=name \
-    --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@${SOURCE_DATE_EPOCH:-0}" staged
-  say "Built $out/$name.tar.gz: unpack it, and install it with 'sudo ./$name/weightswarm service install'"
+  result=$out/$name.tar.gz
+  tar --create --gzip --file "$result" --directory "$scratch" --transform "s,^program,$name," --sort=name \
+    --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@${SOURCE_DATE_EPOCH:-0}" program
+  report "unpack it, and install it with 'sudo ./$name/weightswarm service install'"
+}
+
+make_image() {
+  "$root/deploy/packages" --image
+  stage_program
+  local name=localhost/weightswarm tag=${version/+/-} base=$scratch/image/base added=$scratch/image/weightswarm
+  # Its own storage, so that the build leaves nothing in the caller's. podman limits the length of the runroot.
+  runroot=$(mktemp --directory)
+  trap 'rm -rf "$runroot"; chmod --recursive u+w "$scratch"; rm -rf "$scratch"' EXIT
+  local podman=(podman --root "$scratch/storage" --runroot "$runroot" --tmpdir "$runroot/tmp" --storage-driver vfs
+    --cgroup-manager cgroupfs --events-backend none)
+  umask 022
+  say "Downloading Debian's libraries for the image"
+  extract_debian "$base" "$architecture" libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
+  # What the packages' scripts would have done.
+  cat "$base"/usr/share/ca-certificates/mozilla/*.crt >"$base/etc/ssl/certs/ca-certificates.crt"
+  printf '%s\n' root:x:0:0::/:/bin/sh weightswarm:x:1000:1000::/state:/bin/sh >"$base/etc/passwd"
+  printf '%s\n' root:x:0: weightswarm:x:1000: >"$base/etc/group"
+  # git depends on perl only for commands that the daemon does not run.
+  rm -rf "$base"/usr/share/{man,info,locale,perl*} "$base"/usr/lib/*/{perl*,libperl*,gconv} "$base"/usr/bin/perl* \
+    "$base"/var/{cache,lib}/apt "$base"/etc/{apt,hostname,resolv.conf}
+  find "$base/usr/share/doc" -type f ! -name copyright -delete
+  find "$base" -type f -perm /6000 -exec chmod ug-s {} +
+  # A new named volume inherits this mode, so the container can run with any user id.
+  install --directory --mode=0777 "$base"/{state,data}
+  install_program "$added"
+
+  result=$out/weightswarm-$version-$architecture.image.tar
+  "${podman[@]}" build --quiet --file "$root/deploy/Containerfile" --arch "$architecture" --format docker --pull-never \
+    --layers=false --network none --label "org.opencontainers.image.version=$version" \
+    --tag "$name:$tag" --tag "$name:latest" "$scratch/image" >/dev/null
+  rm -f "$result"
+  # Docker's format, because an OCI archive has no health check.
+  "${podman[@]}" save --quiet --format docker-archive --output "$result" "$name:latest" "$name:$tag"
+  report "load it with 'docker load --input $result', and follow docs/guides/container.md"
+}
+
+# report ADVICE: announces the file $result, and prints its path for scripts.
+report() {
+  say "Built $result: $1"
+  [ -t 1 ] || echo "$result"
 }
 
 make_apt() {
   local folder key=$2
   gpg --list-secret-keys -- "$key" >/dev/null 2>&1 ||
     fail "gpg has no secret key '$key': 'gpg --list-secret-keys' names yours, 'gpg --quick-generate-key NAME' makes one"
-  mkdir -p "$1"
+  mkdir -p "$1" "$out"
   folder=$(realpath "$1")
   if [ $# -eq 3 ]; then cp "$3" "$folder/"
   else
-    make_deb
-    cp "$deb" "$folder/"
+    make_deb >/dev/null
+    cp "$result" "$folder/"
   fi
   (
     cd "$folder" || exit
