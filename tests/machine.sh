@@ -1,6 +1,9 @@
-# A machine for tests/service and tests/packages: systemd in a container without a network. Nothing of it stays. Source
-# it after deploy/common.sh.
+# A machine for the tests of the service and its packages: systemd in a container without a network. Nothing of it
+# stays. Source it after deploy/common.sh.
 # shellcheck shell=bash disable=SC2154
+
+# shellcheck source=deploy/debian-root.sh
+. "$root/deploy/debian-root.sh"
 
 # start_machine PUBLISHED: boots one that is made of this machine's /usr and a new everything else. In the guest the
 # program lies in /opt/weightswarm; .NET in the home folder of the user 'volunteer' and nowhere else; /disks/second is a
@@ -20,27 +23,28 @@ start_machine() {
     --bind-ro="$dotnet:/home/volunteer/.dotnet" --bind-ro="$1:/opt/weightswarm"
 }
 
-# start_debian PACKAGE...: boots a bare Debian 12 with the packages in /opt, and what they depend on where apt finds it
-# without a network. The system itself is downloaded once, into /var/cache/weightswarm-tests.
+# start_debian PACKAGE...: boots a bare Debian $debian_release (12 unless set) with the .deb files in /opt. Without a
+# network, apt can install them, and the packages in the array $debian_downloads. The system itself is downloaded once,
+# into /var/cache/weightswarm-tests.
 start_debian() {
-  local base=/var/cache/weightswarm-tests/debian-12 mirror package
+  local release=${debian_release:-12} base package
+  local -A codenames=([12]=bookworm [13]=trixie)
+  base=/var/cache/weightswarm-tests/debian-$release
   if [ ! -d "$base" ]; then
-    say 'Downloading a bare Debian 12'
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' | grep --max-count=1 --invert-match security)
-    rm -rf "$base.new"
-    mkdir -p "$base.new"
-    debootstrap --variant=minbase --include=systemd-sysv,dbus bookworm "$base.new" "$mirror" >"$base.new/log" ||
-      { tail "$base.new/log" >&2; fail 'debootstrap could not make a Debian 12'; }
-    mv "$base.new" "$base"
+    say "Downloading a bare Debian $release"
+    mkdir -p "${base%/*}"
+    bootstrap_debian "${codenames[$release]}" "$base.$$" --variant=minbase --include=systemd-sysv,dbus,login
+    mv --no-target-directory "$base.$$" "$base" 2>/dev/null || rm -rf --one-file-system "$base.$$"
   fi
   prepare_machine
   cp --archive --reflink=auto "$base" "$machine/root"
   cp "$@" "$machine/root/opt/"
   cp /etc/resolv.conf "$machine/root/etc/"
   chroot "$machine/root" apt-get --quiet --quiet update
-  for package in "$@"; do
-    chroot "$machine/root" apt-get --quiet --quiet --yes --download-only --no-install-recommends install \
-      "/opt/$(basename "$package")" >/dev/null || fail "what $package depends on cannot be downloaded"
+  set -- "${@##*/}"
+  for package in "${@/#//opt/}" "${debian_downloads[@]}"; do
+    chroot "$machine/root" apt-get --quiet --quiet --yes --download-only --no-install-recommends install "$package" \
+      >/dev/null || fail "what $package depends on cannot be downloaded"
   done
   boot :
 }
@@ -48,7 +52,8 @@ start_debian() {
 prepare_machine() {
   machine=$(mktemp -d /var/tmp/weightswarm-service.XXXXXX)
   machine_group=ws-$$ machine_process=
-  trap stop_machine EXIT
+  # A script whose own trap calls stop_machine keeps it.
+  [ -n "${stops_machine:-}" ] || trap stop_machine EXIT
 }
 
 # boot PREPARATION OPTION...: boots $machine/root with more options of systemd-nspawn. The preparation runs before, as a
@@ -90,10 +95,16 @@ make_root() {
 # guest COMMAND: runs it as root in the guest. A machine that goes down meanwhile can leave the caller stopped for good,
 # hence the limit.
 guest() {
-  local container leader
-  container=$(child "$machine_process") && [ -n "$container" ] || return 125
-  leader=$(child "$container") && [ -n "$leader" ] || return 125
+  local leader
+  leader=$(guest_process) || return 125
   timeout 300 nsenter --target "$leader" --mount --uts --ipc --net --pid --cgroup -- /bin/su --login root --command "$1"
+}
+
+# The process id that the guest's systemd has on this machine.
+guest_process() {
+  local container leader
+  container=$(child "$machine_process") && [ -n "$container" ] || return
+  leader=$(child "$container") && [ -n "$leader" ] && echo "$leader"
 }
 
 # wait_for SECONDS COMMAND: until the command succeeds in the guest.
