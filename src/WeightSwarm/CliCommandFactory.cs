@@ -16,7 +16,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "daemon", "network", "invite", "donate", "donations", "drain", "unshare", "labels", "add", "adopt", "jobs",
         "proposals", "withdraw", "ls", "find", "show", "health", "status", "doctor", "open", "peers", "plan", "why",
         "decline", "declined", "accept", "restore", "export", "verify", "limits", "env", "config", "notify", "pause",
-        "resume", "acknowledge", "pin", "unpin", "service", "version", "completion", "manual",
+        "resume", "acknowledge", "pin", "unpin", "service", "version", "completion", "manual", "ping",
     ];
 
     private static readonly Dictionary<string, string> _aliases = new()
@@ -58,6 +58,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "health" => HealthCommand.Create(commandLine),
         "status" => StatusCommand.Create(commandLine),
         "doctor" => DoctorCommand.Create(commandLine, machine),
+        "ping" => PingCommand.Create(commandLine),
         "open" => OpenCommand.Create(commandLine, machine),
         "peers" => PeersCommand.Create(commandLine),
         "plan" => PlanCommand.Create(commandLine),

@@ -7,6 +7,7 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Hosting.Driver;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
@@ -79,6 +80,7 @@ internal static class StartupOrder
         return services
             .AddHosted<CatalogueSubmissionQueue>()
             .AddHosted<DownloadJobManager>()
+            .AddHosted<ConfiguredInviteJoiner>()
             .AddHosted<ControlGate>()
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonatedFolderConfigApplier>()

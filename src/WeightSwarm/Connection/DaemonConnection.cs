@@ -84,6 +84,11 @@ internal sealed class DaemonConnection : IDisposable
 
     private static CliException CreateUnreachableError(string stateFolder, string path, SocketError error)
     {
+        if (Container.IsCurrent)
+            return new CliException(
+                ExitCode.DaemonUnreachable, error == SocketError.AccessDenied ? NotPermitted : "daemon-unreachable",
+                $"cannot connect to the daemon at '{path}' ({DescribeError(error)}). " +
+                (error == SocketError.AccessDenied ? Container.UserAdvice : Container.StartAdvice));
         var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
@@ -103,6 +108,7 @@ internal sealed class DaemonConnection : IDisposable
 
     private static string DescribeError(SocketError error) => error switch
     {
+        SocketError.AccessDenied => "permission denied",
         SocketError.ConnectionRefused => "connection refused",
         SocketError.AddressNotAvailable => "no such socket",
         _ => error.ToString(),

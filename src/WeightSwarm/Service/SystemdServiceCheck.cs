@@ -16,6 +16,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     /// <summary>The remedy for a daemon that must be restarted, whether or not it is the system service.</summary>
     public string RestartRemedy => IsService
         ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `journalctl -u weightswarm`"
+        : Container.IsCurrent ? Container.RestartAdvice
         : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
 
     private string ForegroundCommand => $"weightswarm --state {ShellQuoting.Quote(folder)} daemon";
@@ -31,6 +32,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     /// <summary>Determines from the connection error why the daemon is unreachable.</summary>
     public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
     {
+        if (Container.IsCurrent) return DiagnoseContainer(error);
         if (error.Code == DaemonConnection.NotPermitted)
             return new Diagnostic(
                 DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
@@ -59,6 +61,14 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
             return null;
         }
     }
+
+    private Diagnostic DiagnoseContainer(CliException error) => error.Code == DaemonConnection.NotPermitted
+        ? new Diagnostic(
+            DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
+            Container.UserAdvice)
+        : new Diagnostic(
+            DiagnosticKinds.DaemonDown, folder,
+            $"No daemon is running for {folder}, so nothing is being shared or monitored", Container.StartAdvice);
 
     private async Task<Diagnostic> DiagnoseServiceAsync()
     {

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Remedies;
 using static WeightSwarm.IntegrationTests.Daemon.Support.NatSites;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
@@ -49,6 +50,41 @@ public sealed class FirstInviteTests
         Assert.True(joined.GetProperty("reached").GetBoolean());
         await sites.WaitForEndpointAsync(founder, $"{NatInternet.GetPublicAddress(0)} 16890 16891");
         await sites.WaitForEndpointAsync(friend, $"{NatInternet.GetPublicAddress(1)} 0 6891");
+    }
+
+    [NamespaceFact]
+    [Trait("takes", "long")]
+    public async Task ContainerWithOtherPublishedPorts_NamesThemUntilReachable()
+    {
+        await using var sites = new NatSites();
+        var server = await sites.StartAsync(await sites.Internet.AddServerAsync(0));
+        var invite = await CreateNetworkAsync(server);
+        await JoinAsync(await sites.StartAsync(await sites.Internet.AddServerAsync(1)), invite);
+        var start = await sites.Internet.AddHomeAsync(2);
+        var container = await sites.StartAsync(start with
+        {
+            Wrapper =
+            [
+                .. start.Wrapper, "env", "WEIGHTSWARM_CONTAINER=1",
+                $"WEIGHTSWARM_INVITE={invite.GetProperty("invite")}",
+                "WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT=7890", "WEIGHTSWARM_ANNOUNCE_TORRENT_PORT=7891",
+            ],
+        });
+        await sites.UntilAsync(async () => await FindClosedAsync() is not null, "ports-closed");
+        var closed = (await FindClosedAsync())!;
+        Assert.Contains("7890 (TCP) and 7891", closed.Text, StringComparison.Ordinal);
+        Assert.Contains("-p 7890:6890 -p 7891:6891 -p 7891:6891/udp", closed.Remedy, StringComparison.Ordinal);
+
+        await container.KillAsync();
+        await sites.Internet.ForwardAsync(2, outside: 7890, inside: 6890);
+        await sites.Internet.ForwardAsync(2, outside: 7891, inside: 6891);
+        await container.RestartAsync();
+
+        await sites.WaitForEndpointAsync(container, $"{NatInternet.GetPublicAddress(2)} 7890 7891");
+        Assert.Null(await FindClosedAsync());
+
+        async Task<ReportedProblem?> FindClosedAsync() =>
+            ReportedProblem.ReadAll(await container.AskAsync("status")).FirstOrDefault(p => p.Name == "ports-closed");
     }
 
     [NamespaceFact]

@@ -40,7 +40,8 @@ internal sealed class UsbDisk : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sets the disk's mode: "hang" never responds, "stale" fails every call, and "go" works normally.
+    /// Sets the disk's mode: "hang" never responds, "stale" fails every call, "uncached" refuses shared memory
+    /// mappings, and "go" works normally.
     /// </summary>
     public async Task SetModeAsync(string mode)
     {

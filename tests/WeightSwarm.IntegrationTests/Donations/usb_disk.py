@@ -7,6 +7,7 @@ shared folders do. The kernel's protocol is spoken directly, so that no package 
 Usage: usb_disk.py FOLDER MOUNTPOINT    prints "ready"; then reads commands, and answers each with one line:
   hang      nothing is answered any more
   stale     everything is answered with ESTALE
+  uncached  files that are opened from now on bypass the page cache, as on a mergerfs pool, and cannot be mapped
   go        all is as before
 It ends, and the disk is unmounted, with its standard input.
 """
@@ -20,7 +21,7 @@ import struct
 import sys
 
 LIBC = ctypes.CDLL(None, use_errno=True)
-NOSUID_NODEV, DETACH = 6, 2
+NOSUID_NODEV, DETACH, DIRECT_IO = 6, 2, 1
 HEADER, ANSWER = struct.Struct("<IIQQIIII"), struct.Struct("<IiQ")
 ATTRIBUTES = struct.Struct("<QQQQQQIIIIIIIIII")
 LARGEST_WRITE, TIME_STEP_NS, FRAGMENT, BLOCK = 128 << 10, 10_000_000, 4096, 1 << 20
@@ -31,7 +32,7 @@ class Disk:
         self.folder, self.device = folder, device
         self.paths, self.nodes, self.handles = {1: ""}, {"": 1}, {}
         self.first_inode = random.randrange(1 << 20, 1 << 40)
-        self.fault = None
+        self.fault, self.open_flags = None, 0
         self.calls = {
             1: self.lookup, 3: self.getattr, 4: self.setattr, 9: self.mkdir, 10: self.unlink, 11: self.rmdir,
             12: self.rename, 14: self.open, 15: self.read, 16: self.write, 17: self.statfs, 18: self.release,
@@ -155,7 +156,7 @@ class Disk:
 
     def opened(self, file, node):
         self.handles[file] = node
-        return struct.pack("<QII", file, 0, 0)
+        return struct.pack("<QII", file, self.open_flags, 0)
 
     def create(self, node, body):
         path = self.below(node, body[16:])
@@ -231,6 +232,7 @@ def main(folder, mountpoint):
                 if not command:
                     return
                 hangs, disk.fault = command == "hang", errno.ESTALE if command == "stale" else None
+                disk.open_flags = DIRECT_IO if command == "uncached" else 0
                 print(f"now: {command}", flush=True)
             elif device in ready:
                 try:

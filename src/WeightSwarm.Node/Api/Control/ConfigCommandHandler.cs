@@ -46,7 +46,7 @@ internal sealed class ConfigCommandHandler(
     {
         var path = DonatedFolderConfigApplier.GetPath(section);
         var size = section.First(value => value.Setting == SettingTable.DonationSize);
-        var shown = reply.Settings.First(info => info.Place == $"{size.Place}" && info.Name == size.Setting.Name);
+        var shown = reply.Settings.First(info => info.Item == size.Item + 1 && info.Name == size.Setting.Name);
         shown.Problem = donations.GetProblem(path);
         if (donations.GetCommandOverride(path) is not { } bytes || bytes == (long)size.Values[0]) return;
         shown.Overruled = new SettingWritten { Value = shown.Value, Place = shown.Place };

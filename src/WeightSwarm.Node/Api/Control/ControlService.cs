@@ -14,13 +14,16 @@ internal sealed class ControlService(
     CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing, PinHandler pins,
     BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
-    OpenDashboardHandler web,
+    PingHandler ping, OpenDashboardHandler web,
     FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving,
     SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
         status.StatusAsync(request, context.CancellationToken);
+
+    public override Task<PingReply> Ping(PingRequest request, ServerCallContext context) =>
+        ping.PingAsync(context.CancellationToken);
 
     public override Task<PeersReply> Peers(PeersRequest request, ServerCallContext context) =>
         status.PeersAsync(request, context.CancellationToken);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -10,7 +11,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
 /// Applies the donated folders listed in the configuration. A change made by a CLI command overrides the configuration
-/// until the two agree again. Deleting a folder from the configuration does not stop its use: only a command does.
+/// until the two agree again, or until the size in the environment variable changes. Deleting a folder from the
+/// configuration does not stop its use: only a command does.
 /// </summary>
 internal sealed partial class DonatedFolderConfigApplier(
     LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
@@ -30,6 +32,7 @@ internal sealed partial class DonatedFolderConfigApplier(
     public long? GetCommandOverride(string path)
     {
         var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
+        if (GetVariableSize(path) is { } bytes && bytes != made?.Bytes && bytes != known?.QuotaBytes) return null;
         if (known is null) return made is null ? null : 0;
         if (known.Returning) return 0;
         return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
@@ -71,10 +74,26 @@ internal sealed partial class DonatedFolderConfigApplier(
     // A command such as `donate --take-over` can settle a problem before the next retry.
     private bool IsPending(string path) => GetCommandOverride(path) is null;
 
+    private static SettingValue GetSize(IEnumerable<SettingValue> section) =>
+        section.First(value => value.Setting == SettingTable.DonationSize);
+
+    private long? GetVariableSize(string path) => settings.Latest.GetItems(SettingTable.DonationSize.Section)
+        .Where(section => GetPath(section) == path).Select(GetSize)
+        .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
+
+    /// <summary>
+    /// Whether a donation may create its folder. A missing folder usually means that its disk is not mounted, and it
+    /// must not be created on another disk. At the top of a container's volume, the disk is known to be there.
+    /// </summary>
+    private static bool MayCreate(string path) => Container.IsCurrent
+        && (MountEntry.Find(path)?.Point == Path.GetDirectoryName(path)
+            // The ledger refuses such a folder, with a better remedy.
+            || Container.ExplainNotPersistent(path) is not null);
+
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
     {
         var path = GetPath(section);
-        var bytes = (long)section.First(value => value.Setting == SettingTable.DonationSize).Values[0];
+        var bytes = (long)GetSize(section).Values[0];
         try
         {
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
@@ -86,8 +105,7 @@ internal sealed partial class DonatedFolderConfigApplier(
             if (ledger.Find(path)?.Drain is not null) return;
             if (ledger.Find(path)?.QuotaBytes != bytes)
             {
-                // The folder is missing if its disk is not mounted; do not create it on another disk.
-                if (path.Length > 0 && !Directory.Exists(path))
+                if (path.Length > 0 && !Directory.Exists(path) && !MayCreate(path))
                     throw ControlException.Usage(
                         "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);

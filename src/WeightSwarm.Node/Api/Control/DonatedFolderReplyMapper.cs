@@ -50,6 +50,7 @@ internal static class DonatedFolderReplyMapper
         DonateOutcome.BadPath => new ControlException(ControlExit.Usage, "bad-path", result.Message),
         DonateOutcome.TooLargeForVolume => new ControlException(ControlExit.NoSpace, "too-large", result.Message),
         DonateOutcome.SmallerThanContents => new ControlException(ControlExit.Refused, "too-small", result.Message),
+        DonateOutcome.NotOnVolume => new ControlException(ControlExit.Refused, "not-on-volume", result.Message),
         DonateOutcome.NotWritable or DonateOutcome.Away =>
             new ControlException(ControlExit.Failure, "not-writable", result.Message),
         _ => new ControlException(ControlExit.Refused, "refused", result.Message),

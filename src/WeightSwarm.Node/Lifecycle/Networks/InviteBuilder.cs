@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
@@ -85,6 +86,9 @@ internal sealed class InviteBuilder(
             ? "This invite contains no address, because this machine has no network connection that the daemon may use."
             : $"This invite contains only private addresses ({string.Join(", ", invite.Addresses)}), which work only " +
                 "on the same LAN or VPN.";
+        if (Container.IsCurrent && options.AnnouncedHost.Length == 0)
+            problem += " Other machines cannot reach an address on a container's own network: set " +
+                "WEIGHTSWARM_ANNOUNCE_HOST to the name or address of the host.";
         var host = observed is not null && IpAddressPrefix.IsPublic(observed) ? $"{observed}" : "YOUR-PUBLIC-ADDRESS";
         return $"{problem} To be reachable from elsewhere, this machine needs {DescribeForwarding(endpoints)} " +
             "forwarded by its router, unless UPnP does that. Others then find it through the DHT, or by adding " +

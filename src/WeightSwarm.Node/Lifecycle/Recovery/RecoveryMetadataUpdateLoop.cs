@@ -59,7 +59,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
         FileAccessCheck.FindUnwritable(folder) is { } path
             ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
-            : "Check `sudo dmesg` for disk errors");
+            : $"Check `sudo dmesg`{Container.OnHost} for disk errors");
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

@@ -1,13 +1,12 @@
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, GossipServer gossip, TorrentEngineHost engine)
-    : IDiagnosticSource
+internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
@@ -16,9 +15,18 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, GossipServer gos
                 ? (true, HolderReachability.FromCore(core)?.IsRelayAvailable == true) : (false, false),
             cancellation);
         if (!isBehindNat) return [];
-        var torrent = engine.Engine.ListenPort;
-        return [isRelayed ? CreateRelayed(gossip.Port, torrent) : CreatePortsClosed(gossip.Port, torrent)];
+        var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
+        var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
+            : CreatePortsClosed(outside.Gossip, outside.Torrent, local);
+        return [Container.IsCurrent ? found with { Remedy = SuggestPublishing(isRelayed, outside, local) } : found];
     }
+
+    internal static string SuggestPublishing(
+        bool isRelayed, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
+        $"{(isRelayed ? "No action is needed. For direct transfers, publish" : "Publish")} them from the container, " +
+        $"as in -p {outside.Gossip}:{local.Gossip} -p {outside.Torrent}:{local.Torrent} " +
+        $"-p {outside.Torrent}:{local.Torrent}/udp, and forward them on the router to the host. If they have other " +
+        "numbers outside, set WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT and WEIGHTSWARM_ANNOUNCE_TORRENT_PORT to those";
 
     internal static Diagnostic CreateRelayed(int gossip, int torrent) => new(
         DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through a relay" }, "",
@@ -28,12 +36,12 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, GossipServer gos
         "No action is needed. For direct transfers, forward these ports on the router and open them in this " +
         "machine's firewall");
 
-    internal static Diagnostic CreatePortsClosed(int gossip, int torrent) => new(
+    internal static Diagnostic CreatePortsClosed(int gossip, int torrent, (int Gossip, int Torrent) local) => new(
         DiagnosticKinds.PortsClosed, "",
         $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
         "from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
         "closed ports while no member relays for them",
-        $"Open them in this machine's firewall, for example with `sudo ufw allow {gossip}/tcp && sudo ufw allow " +
-        $"{torrent}`, and forward them on the router (by UPnP or manually). They are tested again with each new " +
-        "connection, and immediately after `sudo systemctl restart weightswarm`");
+        $"Open them in this machine's firewall, for example with `sudo ufw allow {local.Gossip}/tcp && sudo ufw " +
+        $"allow {local.Torrent}`, and forward them on the router (by UPnP or manually). They are tested again with " +
+        "each new connection, and immediately after `sudo systemctl restart weightswarm`");
 }

@@ -1,14 +1,14 @@
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Names the ports that a member must forward so that nodes behind NAT can connect.</summary>
-internal sealed class PortForwardingAdvice(GossipServer gossip, TorrentEngineHost engine, DaemonOptions options)
+internal sealed class PortForwardingAdvice(AdvertisedEndpoints endpoints, DaemonOptions options)
 {
     /// <summary>The advice as a sentence without its full stop; empty on loopback, where there is no NAT.</summary>
-    public string Text => options.IsLoopbackOnly ? "" : Format(gossip.Port, engine.Engine.ListenPort);
+    public string Text =>
+        options.IsLoopbackOnly ? "" : Format(endpoints.OutsidePorts.Gossip, endpoints.OutsidePorts.Torrent);
 
     internal static string Format(int gossip, int torrent) =>
         "One member must accept incoming connections: forward the ports " +

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -27,33 +28,61 @@ public static class StateFolderCheck
                 $"free, and the node's database needs {ByteSize.Format(NeededBytes)}",
                 $"Free some space there: `du -xh {ShellQuoting.Quote(folder)} | sort -h | tail` lists the largest " +
                 "folders");
-        var owner = FileOwner.GetUserId(folder);
-        var others = Directory.EnumerateFileSystemEntries(folder).Where(path => IsOwnedByOtherUser(path, owner))
-            .ToList();
-        if (others.Count > 0)
-            yield return new Diagnostic(
-                DiagnosticKinds.WrongOwner, folder,
-                $"The state folder {folder} contains files that belong to another " +
-                "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
-                $"{SentenceFormatter.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
-                $"Restore their ownership: `sudo chown -R --reference={ShellQuoting.Quote(folder)} " +
-                $"{ShellQuoting.Quote(folder)}`");
+        if ((Container.IsCurrent ? CheckAccess(folder) : CheckOwners(folder)) is { } wrongOwner)
+            yield return wrongOwner;
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))
             if ((File.GetUnixFileMode(key) & GroupOrOtherAccess) != 0)
                 yield return new Diagnostic(
                     DiagnosticKinds.KeyReadable, key,
                     $"Other users of this machine can read the key {key} and use it to impersonate this node",
-                    $"Restrict access: `sudo chmod 600 {ShellQuoting.Quote(key)}`");
+                    $"Restrict access: `{Container.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
+    }
+
+    /// <summary>Checks the actual rights, since commands in a container run as the daemon's user.</summary>
+    private static Diagnostic? CheckAccess(string folder) =>
+        ListOwnEntries(folder).Prepend(folder).FirstOrDefault(FileAccessCheck.IsWriteDenied) is not { } path ? null
+            : new Diagnostic(
+                DiagnosticKinds.WrongOwner, folder, $"The daemon cannot write to {path}",
+                SentenceFormatter.Capitalise(FileAccessCheck.SuggestFix(folder, path)));
+
+    private static Diagnostic? CheckOwners(string folder)
+    {
+        var reference = FindOwnerReference(folder);
+        var owner = FileOwner.GetUserId(reference);
+        var others = ListOwnEntries(folder).Where(path => IsOwnedByOtherUser(path, owner)).ToList();
+        return others.Count == 0 ? null : new Diagnostic(
+            DiagnosticKinds.WrongOwner, folder,
+            $"The state folder {folder} contains files that belong to another " +
+            "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
+            $"{SentenceFormatter.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
+            $"Restore their ownership: `sudo chown -R --reference={ShellQuoting.Quote(reference)} " +
+            $"{ShellQuoting.Quote(folder)}`");
     }
 
     /// <summary>
-    /// Whether another user owns a path. Ignores the default donated folder, which may be a separate volume.
+    /// Returns a path that the daemon's user owns. That is the folder, unless others may write to it too, as on a NAS
+    /// share. Then it is the node's key, which only its owner can read.
     /// </summary>
+    private static string FindOwnerReference(string folder)
+    {
+        var key = Path.Combine(folder, "node.key");
+        var isShared = (File.GetUnixFileMode(folder) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0;
+        return isShared && File.Exists(key) && FileOwner.GetUserId(key) != 0 ? key : folder;
+    }
+
+    /// <summary>
+    /// Lists the entries that the daemon writes. The default donation may be a separate volume, the owner writes the
+    /// configuration, and a NAS adds folders such as @eaDir and #recycle to its shares.
+    /// </summary>
+    private static IEnumerable<string> ListOwnEntries(string folder) => Directory.EnumerateFileSystemEntries(folder)
+        .Where(path => Path.GetFileName(path)
+            is not ("donation" or "lost+found" or DaemonSettingInputs.FileName or ['@' or '#', ..]));
+
     private static bool IsOwnedByOtherUser(string path, uint owner)
     {
         try
         {
-            return Path.GetFileName(path) != "donation" && FileOwner.GetUserId(path) != owner;
+            return FileOwner.GetUserId(path) != owner;
         }
         catch (IOException)
         {

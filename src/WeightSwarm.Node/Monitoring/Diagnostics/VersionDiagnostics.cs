@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
@@ -31,8 +32,10 @@ internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnostic
             DiagnosticKinds.OldVersion, "",
             $"This node runs version {own}, and {Plural.Format(newer.Count, "other node")} of {others.Count} " +
             $"{(newer.Count == 1 ? "runs" : "run")} a newer one, such as {newer[newer.Count / 2]}",
-            "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade weightswarm`; the " +
-            "node keeps its data");
+            Container.IsCurrent
+                ? "Create the container again from a newer image, with the same volumes; the node keeps its data"
+                : "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade " +
+                    "weightswarm`; the node keeps its data");
     }
 
     /// <summary>Reports nodes whose old version would leak a private network's models; null if none.</summary>

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -35,6 +36,7 @@ internal static class NotificationCommandRunner
             RedirectStandardError = true,
             WorkingDirectory = "/",
         };
+        start.Environment.Remove(InviteVariables.Invite);
         start.Environment["WEIGHTSWARM_TITLE"] = notice.Title;
         start.Environment["WEIGHTSWARM_TEXT"] = notice.Text;
         start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Severity;

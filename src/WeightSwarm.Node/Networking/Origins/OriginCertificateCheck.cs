@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -29,6 +30,9 @@ internal static class OriginCertificateCheck
         if (Array.TrueForAll(problems, problem => problem.Status == X509ChainStatusFlags.NotTimeValid))
             return "has expired or is not valid yet: check this machine's clock, or ask the server's operator to " +
                 "renew it";
+        if (Container.IsCurrent)
+            return "is not trusted by this container. If the issuer is your company, mount its CA certificate into " +
+                "the container, and set SSL_CERT_FILE to that file";
         return "is not trusted by this machine. If the issuer is your company, copy its CA certificate to " +
             "/usr/local/share/ca-certificates/company.crt, run `sudo update-ca-certificates` and restart the " +
             "daemon, or start the daemon with SSL_CERT_FILE set to that file";

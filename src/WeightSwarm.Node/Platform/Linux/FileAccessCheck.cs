@@ -6,9 +6,9 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal static class FileAccessCheck
 {
     /// <summary>The remedy for running out of file descriptors, phrased to follow a colon.</summary>
-    public const string OpenFileLimitRemedy =
-        "this is retried automatically; if it recurs, raise the daemon's limit on open files (LimitNOFILE in " +
-        "systemd, ulimit -n in a shell)";
+    public static string OpenFileLimitRemedy =>
+        "this is retried automatically; if it recurs, raise the daemon's limit on open files " +
+        (Container.IsCurrent ? "(the container's --ulimit nofile)" : "(LimitNOFILE in systemd, ulimit -n in a shell)");
 
     private const int Read = 4, Write = 2, Search = 1; // R_OK, W_OK, X_OK
     // Keeps a suggested command readable. The remaining files are named once these have been fixed.
@@ -39,13 +39,19 @@ internal static class FileAccessCheck
     public static string SuggestFix(string folder, string path)
     {
         if (FindClosedParent(folder) is { } parent) return SuggestEntering(parent);
+        if (Container.IsCurrent && HasOwnerPermissions(path)) return Container.SuggestChown(folder, isRecursive: true);
+        // Files with other hard links may be exports, which are read-only on purpose.
+        var (quoted, sudo) = (ShellQuoting.Quote(folder), Container.Sudo);
+        var chmod = $"{sudo}chmod -R u+rX {quoted} && " +
+            $"{sudo}find {quoted} '(' -type d -o -type f -links 1 ')' -exec chmod u+w {{}} +";
+        if (Container.IsCurrent)
+            return $"restore the daemon's access with `{chmod}` in the container. If that is not permitted: " +
+                Container.SuggestChown(folder, isRecursive: true);
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
-        var chown = $"sudo chown -R {user} {ShellQuoting.Quote(folder)}";
-        // Files with other hard links may be exports, which are read-only on purpose.
+        var chown = $"sudo chown -R {user} {quoted}";
         return HasOwnerPermissions(path) ? $"make the daemon's user its owner: `{chown}`"
-            : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellQuoting.Quote(folder)} && " +
-                $"sudo find {ShellQuoting.Quote(folder)} '(' -type d -o -type f -links 1 ')' -exec chmod u+w {{}} +`";
+            : $"restore the daemon's access: `{chown} && {chmod}`";
     }
 
     /// <summary>
@@ -54,10 +60,13 @@ internal static class FileAccessCheck
     /// </summary>
     public static string SuggestReadAccess(IReadOnlyList<string> files) => FindClosedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
+        : Container.IsCurrent ? $"on the host, make them readable for user {FileOwner.CurrentUserId}"
         : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
 
-    private static string SuggestEntering(string folder) =>
-        $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellQuoting.Quote(folder)}`";
+    private static string SuggestEntering(string folder) => Container.IsCurrent
+        ? $"let user {FileOwner.CurrentUserId} enter {folder}: run `sudo chmod o+x FOLDER` on the host, where FOLDER " +
+            $"is what the container sees as {folder}"
+        : $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellQuoting.Quote(folder)}`";
 
     private static bool IsDenied(string path, int mode) =>
         Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());

@@ -24,9 +24,9 @@ internal static class FileSystemIdentifier
     }
 
     /// <summary>Returns advice, with commands in backticks, for an absolute path on a read-only disk.</summary>
-    public static string FormatRemountHint(string path) =>
-        "remount the disk read-write with `sudo mount -o remount,rw \"$(findmnt -fno TARGET -T " +
-        $"{ShellQuoting.Quote(path)})\"`; if that fails, the disk has errors: see `sudo dmesg`";
+    public static string FormatRemountHint(string path) => Container.IsCurrent ? Container.SuggestWritableMount(path)
+        : "remount the disk read-write with `sudo mount -o remount,rw \"$(findmnt -fno TARGET -T " +
+            $"{ShellQuoting.Quote(path)})\"`; if that fails, the disk has errors: see `sudo dmesg`";
 
     /// <summary>Finds the file system id of a statx(2) mount id in proc_pid_mountinfo(5) lines, or null.</summary>
     internal static ulong? GetId(ulong mount, IEnumerable<string> mounts)

@@ -52,6 +52,9 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "geteuid")]
     internal static extern uint EffectiveUser();
 
+    [DllImport("libc", EntryPoint = "getegid")]
+    internal static extern uint EffectiveGroup();
+
     [DllImport("libc", EntryPoint = "setfsuid")]
     internal static extern uint SetFileSystemUser(uint user);
 

@@ -18,13 +18,13 @@ public sealed class ServiceSandbox
     private static readonly string[] _temporary = ["/tmp", "/var/tmp"];
 
     private readonly bool _isService;
-    private readonly (string Point, string Type)[] _mounts;
+    private readonly MountEntry[] _mounts;
 
     /// <summary>Takes the text of /proc/self/mountinfo and systemd's $STATE_DIRECTORY, if it is set.</summary>
     internal ServiceSandbox(string mounts, string? stateDirectory)
     {
         _isService = !string.IsNullOrEmpty(stateDirectory);
-        _mounts = [.. mounts.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(ParseMount)];
+        _mounts = [.. mounts.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(MountEntry.Parse)];
     }
 
     /// <summary>Whether this process is the system service.</summary>
@@ -93,12 +93,4 @@ public sealed class ServiceSandbox
 
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
-
-    /// <summary>Parses the mount point and file system type from a line of proc_pid_mountinfo(5).</summary>
-    private static (string Point, string Type) ParseMount(string line)
-    {
-        var fields = line.Split(' ');
-        var dash = Array.IndexOf(fields, "-");
-        return (fields[4].Replace("\\040", " ").Replace("\\134", "\\"), fields[dash + 1]);
-    }
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
@@ -14,8 +15,11 @@ public sealed record DaemonSettingInputs(
     string File, bool IsExplicit, Func<string, string?> Environment,
     ImmutableDictionary<string, ImmutableArray<string>> Flags)
 {
+    /// <summary>The name of the configuration file in each of its default folders.</summary>
+    public const string FileName = "weightswarm.toml";
+
     /// <summary>The system service's configuration file.</summary>
-    public const string SystemFile = "/etc/weightswarm/weightswarm.toml";
+    public const string SystemFile = "/etc/weightswarm/" + FileName;
 
     /// <summary>The environment variable that overrides the configuration file's path.</summary>
     public const string FileVariable = "WEIGHTSWARM_CONFIG";
@@ -25,8 +29,9 @@ public sealed record DaemonSettingInputs(
         new("", false, _ => null, ImmutableDictionary<string, ImmutableArray<string>>.Empty);
 
     /// <summary>
-    /// Selects the configuration file: the one specified, otherwise the system file if the state folder is the
-    /// system's, otherwise the user's file in $XDG_CONFIG_HOME or ~/.config.
+    /// Selects the configuration file: the one specified, otherwise the one in the state folder of a container,
+    /// otherwise the system file if the state folder is the system's, otherwise the user's file in $XDG_CONFIG_HOME or
+    /// ~/.config.
     /// </summary>
     /// <param name="explicitPath">The value of <c>--config</c>; may be empty.</param>
     /// <param name="stateFolder">Absolute.</param>
@@ -36,8 +41,9 @@ public sealed record DaemonSettingInputs(
     {
         if (string.IsNullOrEmpty(explicitPath)) explicitPath = environment(FileVariable);
         var file = !string.IsNullOrEmpty(explicitPath) ? Path.GetFullPath(explicitPath)
+            : Container.IsSet(environment) ? Path.Combine(stateFolder, FileName)
             : stateFolder == StateFolder.SystemPath ? SystemFile
-            : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", "weightswarm.toml")
+            : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", FileName)
             : "";
         return Empty with { File = file, IsExplicit = !string.IsNullOrEmpty(explicitPath), Environment = environment };
     }

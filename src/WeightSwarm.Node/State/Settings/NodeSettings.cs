@@ -39,6 +39,7 @@ public sealed class NodeSettings
                 if ((flag ?? variable ?? written.FirstOrDefault()) is { } value) _values.Add(value);
             }
         }
+        AddDonationsFromEnvironment();
         Faults = [.. _faults.OrderBy(fault => fault.Place.Line)];
     }
 
@@ -88,6 +89,29 @@ public sealed class NodeSettings
             : [text];
         return string.IsNullOrWhiteSpace(text) || setting.IsLenient && setting.Kind.Read(text) is null ? null
             : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
+    }
+
+    /// <summary>Adds a section for each donation in the variable, in place of the file's for that folder.</summary>
+    private void AddDonationsFromEnvironment()
+    {
+        var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);
+        var place = new SettingLocation(SettingSource.Environment, sizes.Variable);
+        var (donations, problems) = DonationVariable.Parse(Input.Environment(sizes.Variable) ?? "");
+        _faults.AddRange(problems.Select(problem => new SettingError(place, sizes.Name, "", problem)));
+        foreach (var section in GetItems(sizes.Section).ToList())
+        {
+            var folder = section.FirstOrDefault(value => value.Setting == paths)?.Values[0] as string ?? "";
+            if (donations.Exists(donation => donation.Path == DonationVariable.Normalise(folder)))
+                _values.RemoveAll(section.Contains);
+        }
+        var item = _file.Items.Count(section => section.Name == sizes.Section);
+        foreach (var (path, size) in donations)
+        {
+            if (ParseValue(sizes, item, [size], place) is not { } value) continue;
+            _values.Add(value);
+            if (path.Length > 0) _values.Add(new SettingValue(paths, item, [path], path, place));
+            item++;
+        }
     }
 
     private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) => ParseValue(

@@ -161,6 +161,7 @@ public static class SettingTable
         "donations.size", SettingValueType.Size, "",
         "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' takes it back")
     {
+        Variable = "WEIGHTSWARM_DONATE",
         Example = "500GB",
         IsRepeated = true,
         IsRequired = true,
@@ -202,6 +203,7 @@ public static class SettingTable
         "hub.proxy", SettingValueType.Proxy, "",
         "Proxy for requests to Hugging Face or your mirror, used when the command's HTTPS_PROXY is not set")
     {
+        Variable = "WEIGHTSWARM_HUB_PROXY",
         Example = "http://proxy.example.org:3128",
     };
 
@@ -209,6 +211,7 @@ public static class SettingTable
     public static Setting HubNoProxy { get; } = new(
         "hub.no-proxy", SettingValueType.HostPattern, "", "Hosts to reach without the proxy, written as in NO_PROXY")
     {
+        Variable = "WEIGHTSWARM_HUB_NO_PROXY",
         IsList = true,
         Example = ".example.org",
     };
@@ -218,6 +221,7 @@ public static class SettingTable
         "hub.fallback", SettingValueType.ServerUrl, "",
         "Hub to which the local endpoint forwards requests for models and files that are not in the catalogue")
     {
+        Variable = "WEIGHTSWARM_HUB_FALLBACK",
         IsLive = true,
         Example = "https://huggingface.co",
     };
@@ -228,6 +232,7 @@ public static class SettingTable
         "Mail addresses, webhooks and programs to notify when something needs your attention, in addition to those " +
         "from 'weightswarm notify add'")
     {
+        Variable = "WEIGHTSWARM_NOTIFY_TO",
         IsList = true,
         IsLive = true,
         Example = "anna@example.org",
@@ -239,6 +244,7 @@ public static class SettingTable
         "Webhooks to call every five minutes while the node is running, so that an external monitor can detect when " +
         "it stops")
     {
+        Variable = "WEIGHTSWARM_NOTIFY_ALIVE",
         IsList = true,
         IsLive = true,
         Example = "https://hc.example.org/ping/nas",
@@ -246,13 +252,17 @@ public static class SettingTable
 
     /// <summary>The port of the local mail server.</summary>
     public static Setting SmtpPort { get; } = new(
-        "notify.smtp-port", SettingValueType.Port, "25", "Port of this machine's mail server, on 127.0.0.1");
+        "notify.smtp-port", SettingValueType.Port, "25", "Port of this machine's mail server, on 127.0.0.1")
+    {
+        Variable = "WEIGHTSWARM_NOTIFY_SMTP_PORT",
+    };
 
     /// <summary>The sender address of notification mail.</summary>
     public static Setting MailFrom { get; } = new(
         "notify.mail-from", SettingValueType.MailAddress, "",
         "Sender address of notification mail, for mail servers that reject the default")
     {
+        Variable = "WEIGHTSWARM_NOTIFY_MAIL_FROM",
         IsLive = true,
         Example = "nas@example.org",
     };

@@ -158,7 +158,7 @@ internal sealed class Database : IDisposable
         {
             throw new NodeStoreException(
                 $"the database {_path} cannot be used: {e.Message.TrimEnd('.')}. " +
-                "Check the free space and the permissions of its folder", e);
+                (DatabaseErrors.Explain(_path, e) ?? "Check the free space and the permissions of its folder"), e);
         }
     }
 }

@@ -37,7 +37,8 @@ internal static class DatabaseIntegrityCheck
         catch (SqliteException e)
         {
             throw new NodeStoreException(
-                $"the database {path} cannot be read: {e.Message.TrimEnd('.')}. Check its owner and permissions", e);
+                $"the database {path} cannot be read: {e.Message.TrimEnd('.')}. " +
+                (DatabaseErrors.Explain(path, e) ?? "Check its owner and permissions"), e);
         }
     }
 

@@ -100,6 +100,16 @@ internal sealed class NetworkMembershipStore
             GetHostNamesKey(network),
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
+    /// <summary>Whether the node has been in a network while the daemon's environment had an invite to it.</summary>
+    public bool IsConfigured(NetworkId network) =>
+        _database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
+
+    /// <summary>Durably makes <see cref="IsConfigured"/> true. It stays true after leaving.</summary>
+    public void SetConfigured(NetworkId network) =>
+        _database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
+
+    private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";
+
     private static string GetHostNamesKey(NetworkId network) => $"host_names.{network}";
 
     private static List<PeerHostName> ReadHostNames(SqlSession session, NetworkId network)

@@ -78,7 +78,8 @@ public sealed class StateFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DaemonSetupException($"the state folder {full} cannot be created: {e.Message}", e);
+            throw new DaemonSetupException(
+                $"the state folder {full} cannot be created: {Explain(e, full, full)}", e);
         }
         return new StateFolder(full, AcquireLock(full));
     }
@@ -111,7 +112,8 @@ public sealed class StateFolder : IDisposable
         }
         catch (UnauthorizedAccessException e)
         {
-            throw new DaemonSetupException($"the state folder {folder} cannot be written: {e.Message}", e);
+            throw new DaemonSetupException(
+                $"the state folder {folder} cannot be written: {Explain(e, folder, path)}", e);
         }
         catch (IOException e) when (FileMetadata.Read(path) is not null && IsHeld(e))
         {
@@ -119,8 +121,23 @@ public sealed class StateFolder : IDisposable
         }
         catch (IOException e)
         {
-            throw new DaemonSetupException($"the state folder {folder} cannot be locked: {e.Message}", e);
+            throw new DaemonSetupException(
+                $"the state folder {folder} cannot be locked: {Explain(e, folder, path)}", e);
         }
+    }
+
+    /// <summary>Describes a failure to write a path in the folder, with a remedy if one is known.</summary>
+    private static string Explain(Exception error, string folder, string path)
+    {
+        const int ReadOnlyVolume = 30; // EROFS
+        // Outside a container, another user's folder is probably another daemon's, which a chown would stop.
+        var isOurs = Container.IsCurrent
+            || Directory.Exists(folder) && FileOwner.GetUserId(folder) == FileOwner.CurrentUserId;
+        var remedy = error.HResult == ReadOnlyVolume ? FileSystemIdentifier.FormatRemountHint(folder)
+            : error is not UnauthorizedAccessException ? null
+            : isOurs ? FileAccessCheck.SuggestFix(folder, path)
+            : $"let user {FileOwner.CurrentUserId} write there, or choose another folder with --state DIR";
+        return remedy is null ? error.Message : $"{error.Message.TrimEnd('.')}. To fix this: {remedy}";
     }
 
     private static bool IsHeld(IOException e) => e.HResult == 11; // EWOULDBLOCK of flock(2)

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -32,6 +33,8 @@ internal enum DonateOutcome
     NotWritable,
     /// <summary>The donated folder at that path is unavailable.</summary>
     Away,
+    /// <summary>The folder would be lost with the container.</summary>
+    NotOnVolume,
 }
 
 /// <summary>
@@ -43,6 +46,18 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
     public bool Accepted => Donation is not null;
 
     internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");
+
+    /// <summary>Rejects a real path that would be lost with the container; null for any other.</summary>
+    internal static DonateResult? RejectUnlessPersistent(string path) =>
+        Container.ExplainNotPersistent(path) is not { } reason ? null
+            : Reject(DonateOutcome.NotOnVolume, $"{reason}: {Container.SuggestVolume(path)}");
+
+    /// <summary>Rejects a folder in which a new donation cannot be set up.</summary>
+    internal static DonateResult RejectNotWritable(string path, string reason) => Reject(
+        DonateOutcome.NotWritable,
+        $"{path} is not writable ({reason}): " + (!Container.IsCurrent ? "choose a folder that this user can write to"
+            : FileAccessCheck.IsWriteDenied(path) ? Container.SuggestChown(path, isRecursive: false)
+            : Container.SuggestWritableMount(path)));
 
     /// <summary>Creates a successful result, with a warning if the quota does not match the space on disk.</summary>
     internal static DonateResult Accept(DonateOutcome outcome, DonatedFolderStatus status, string message)

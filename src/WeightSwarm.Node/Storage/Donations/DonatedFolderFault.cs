@@ -127,7 +127,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
 
     private static string SuggestMount(Donation donation) =>
-        "mount its volume, for example with `sudo mount -a`; if it is permanently gone, " +
+        $"mount its volume{Container.MountAdvice}; if it is permanently gone, " +
         $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
 
     private static string SuggestForget(string path) =>

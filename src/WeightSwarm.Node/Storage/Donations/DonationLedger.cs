@@ -50,7 +50,7 @@ internal sealed class DonationLedger
     public DonateResult Donate(long quotaBytes, string? path, long? deadlineMs = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(quotaBytes);
-        var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
+        var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
         if (!Path.IsPathRooted(wanted))
             return DonateResult.Reject(
                 DonateOutcome.BadPath, $"{wanted} is not an absolute path: it must start with /");
@@ -59,6 +59,8 @@ internal sealed class DonationLedger
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
             var real = known?.Path ?? Locate(wanted);
+            var isGrowing = known is not { Returning: false } || quotaBytes > known.QuotaBytes;
+            if (isGrowing && DonateResult.RejectUnlessPersistent(real) is { } rejection) return rejection;
             var id = _probe.ReadOwnId(real);
             if (known is not null && (id is null || id == known.Id)) return ChangeQuota(known, quotaBytes, deadlineMs);
             // Another disk of this node has taken the place of the known one, if there is one.
@@ -67,11 +69,13 @@ internal sealed class DonationLedger
         }
     }
 
-    internal string DefaultPath => _rules.DefaultPath;
+    /// <summary>The folder that is donated when none is named.</summary>
+    internal string DefaultPath => Container.IsCurrent && !_donations.Any(d => d.Path == _rules.DefaultPath)
+        ? Container.DataFolder : _rules.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
     internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonatedFolder folder) =>
-        _rules.CheckTakeOver(quotaBytes, folder, _donations);
+        DonateResult.RejectUnlessPersistent(folder.Path) ?? _rules.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
     /// Makes an existing donated folder that no daemon is using belong to this node. The change is on disk when the
@@ -112,7 +116,7 @@ internal sealed class DonationLedger
     /// </summary>
     public Donation? Find(string? path)
     {
-        var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
+        var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
         lock (_lock)
         {
             // Resolving the path would hang if its volume does.
@@ -133,7 +137,7 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var real = DonatedFolderPaths.Resolve(string.IsNullOrEmpty(path) ? _rules.DefaultPath : path);
+            var real = DonatedFolderPaths.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
             if (_volumes.GetVolume(DonatedFolderPaths.FindNearestExisting(real)) is not { } volume) return 0;
             var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
                 .ToList();
@@ -367,9 +371,7 @@ internal sealed class DonationLedger
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
         if (DonatedFolderSetup.Create(donation, _self, _volumes) is { } reason)
-            return DonateResult.Reject(
-                DonateOutcome.NotWritable,
-                $"{path} is not writable ({reason}): choose a folder that this user can write to");
+            return DonateResult.RejectNotWritable(path, reason);
         if (replaced is not null) Remove(replaced);
         _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
         Save(donation);

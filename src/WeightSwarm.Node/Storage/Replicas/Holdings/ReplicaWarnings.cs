@@ -46,7 +46,8 @@ internal sealed class ReplicaWarnings(TimeProvider time)
             && FileAccessCheck.IsWriteDenied(path) && DonatedFolderStructure.SuggestAccess(folder, path) is { } fix)
             Set(subject, text, $"To fix this, {fix}", isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
-            Set(subject, text, "Other nodes will replace any lost data; check `sudo dmesg` for disk errors",
+            Set(subject, text,
+                $"Other nodes will replace any lost data; check `sudo dmesg`{Container.OnHost} for disk errors",
                 isResolved: After(_errorQuietTime));
     }
 

@@ -190,7 +190,7 @@ internal sealed partial class SliceRepair(
             if (willFetch || folder.Partial.Contains(slice))
                 warnings.Set(
                     new ReplicaWarnings.MissingFilesSubject(path), $"{replica.Entry.Model}: {file} is missing",
-                    "If the donation is on a pool of disks, mount all of them, for example with `sudo mount -a`. The " +
+                    $"If the donation is on a pool of disks, mount all of them{Container.MountAdvice}. The " +
                     "file is served again when it reappears, or is fetched from a node that has it",
                     replica.Entry.ModelId, () => IsOver() || File.Exists(file));
             return;

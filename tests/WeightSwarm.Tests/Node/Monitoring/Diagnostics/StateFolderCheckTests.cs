@@ -33,6 +33,20 @@ public sealed class StateFolderCheckTests : IDisposable
     }
 
     [Fact]
+    public void RootsFolder_ThatTheDaemonWritesByItsGroup_IsJudgedByTheKeysOwner()
+    {
+        // Only root can change a file's owner.
+        if (!Environment.IsPrivilegedProcess) return;
+        File.SetUnixFileMode(_state.Root, (UnixFileMode)0b111_111_101);
+        Directory.CreateDirectory(_state.At("lost+found"));
+        FileOwner.Change(_state.At("node.key"), 0, 4321);
+        var diagnostic = Assert.Single(StateFolderCheck.FindProblems(_state.Root));
+        Assert.Equal($"sudo chown -R --reference={_state.At("node.key")} {_state.Root}", diagnostic.Command);
+        FileOwner.Change(_state.At("weightswarm.db"), 0, 4321);
+        Assert.Empty(Names);
+    }
+
+    [Fact]
     public void Database_OwnedByAnotherUser_IsReportedWithChownCommand()
     {
         // Only root can change a file's owner.

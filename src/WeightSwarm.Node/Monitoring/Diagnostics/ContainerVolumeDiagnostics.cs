@@ -1,0 +1,34 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports a state folder or donations that would be lost with the container.</summary>
+internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedger ledger) : IDiagnosticSource
+{
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(Container.IsCurrent ? [.. CheckState(), .. CheckDonations()] : []);
+
+    private IEnumerable<Diagnostic> CheckState()
+    {
+        if (Container.ExplainNotPersistent(Posix.RealPath(state.FolderPath)) is { } reason)
+            yield return new Diagnostic(
+                DiagnosticKinds.NotOnVolume, state.FolderPath,
+                $"The state folder {reason}. It holds this node's key, and the key of any network that it founded",
+                "Stop the container, copy the folder to the host with docker cp or podman cp, and " +
+                Container.SuggestVolume(state.FolderPath));
+    }
+
+    private IEnumerable<Diagnostic> CheckDonations()
+    {
+        // A donation whose volume was left out has nothing to lose here, and is reported as unavailable.
+        foreach (var status in ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away))
+            if (status.Donation.Path is var path && Container.ExplainNotPersistent(path) is { } reason)
+                yield return new Diagnostic(
+                    DiagnosticKinds.NotOnVolume, path, $"The donation {reason}",
+                    $"Take it back with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, which moves its copies to " +
+                    "another donation or to other nodes, and keep this container until `weightswarm donations` no " +
+                    "longer lists it");
+    }
+}

@@ -1,0 +1,93 @@
+using System.Text.RegularExpressions;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>
+/// What differs in the container image: only volumes are permanent, and there is no systemd, sudo or firewall. The
+/// methods' advice is phrased to follow a colon, with commands in backticks.
+/// </summary>
+public static partial class Container
+{
+    /// <summary>
+    /// The variable that the image sets to 1. Containers are not detected in any other way, because a system container
+    /// such as LXC has a permanent root and its own systemd.
+    /// </summary>
+    public const string Variable = "WEIGHTSWARM_CONTAINER";
+
+    /// <summary>The remedy for a daemon that must be restarted, as a sentence without its full stop.</summary>
+    public const string RestartAdvice = "Restart the container; its log shows any error";
+
+    /// <summary>The remedy for a command that finds no daemon, as a sentence without its full stop.</summary>
+    public const string StartAdvice =
+        "Run commands in the daemon's own container, with docker exec or podman exec. If this is that container, its " +
+        "log shows why the daemon is not running";
+
+    /// <summary>The remedy for a command that may not use the socket, as a sentence without its full stop.</summary>
+    public const string UserAdvice = "Run the command as the container's own user, without --user";
+
+    /// <summary>The image's mount point for donated space, which is its default donation.</summary>
+    internal const string DataFolder = "/data";
+
+    /// <summary>Whether this process runs in the image.</summary>
+    public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
+
+    /// <summary>The words that follow the advice to mount a missing disk.</summary>
+    internal static string MountAdvice => IsCurrent
+        ? " on the host, and start the container again with the same volumes as before"
+        : ", for example with `sudo mount -a`";
+
+    /// <summary>The prefix for a command that changes the daemon's own files.</summary>
+    internal static string Sudo => IsCurrent ? "" : "sudo ";
+
+    /// <summary>The words that follow a command which only the host can run; empty outside a container.</summary>
+    internal static string OnHost => IsCurrent ? " on the host" : "";
+
+    /// <summary>Whether an environment is that of the image.</summary>
+    public static bool IsSet(Func<string, string?> environment) => environment(Variable) == "1";
+
+    /// <summary>
+    /// Explains why the files at a path would be lost when the container is replaced. Returns null if they would not,
+    /// or outside a container. The path must be absolute and free of symbolic links.
+    /// </summary>
+    internal static string? ExplainNotPersistent(string path) =>
+        IsCurrent ? ExplainNotPersistent(path, MountEntry.Find(path)) : null;
+
+    internal static string? ExplainNotPersistent(string path, MountEntry? mount) => mount switch
+    {
+        null or { Point: "/" } => $"{path} is not on a volume, so its files are deleted with the container",
+        { Type: "tmpfs" or "ramfs" or "devtmpfs" or "rootfs" } =>
+            $"{path} is in memory ({mount.Type}), so its files are lost when the container or the host stops",
+        _ when AnonymousVolumeRegex().IsMatch(mount.Root) =>
+            $"{path} is on an anonymous volume, which a new container does not get back",
+        _ => null,
+    };
+
+    /// <summary>Returns advice that mounts permanent storage at an absolute path.</summary>
+    internal static string SuggestVolume(string path) =>
+        "create the container with a named volume or a folder of the host there, as in " +
+        $"-v {ShellQuoting.Quote($"/HOST/FOLDER:{path}")}";
+
+    /// <summary>Returns advice that makes the container's user the owner of a folder, given by absolute path.</summary>
+    /// <param name="folder">If it does not exist, the advice is for its nearest parent that does.</param>
+    /// <param name="isRecursive">Whether its contents are the daemon's too. A share may hold other people's.</param>
+    internal static string SuggestChown(string folder, bool isRecursive)
+    {
+        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+            (folder, isRecursive) = (parent, false);
+        if (MountEntry.Find(Posix.RealPath(folder)) is not { Point: not "/" }) return SuggestVolume(folder);
+        var user = FormattableString.Invariant($"{Libc.EffectiveUser()}:{Libc.EffectiveGroup()}");
+        return $"the container runs as user {user}, so run `sudo chown {(isRecursive ? "-R " : "")}{user} FOLDER` on " +
+            $"the host, where FOLDER is what the container sees as {folder}; or run the container as that folder's " +
+            "owner, with --user";
+    }
+
+    /// <summary>Returns advice for an absolute path that is mounted read-only.</summary>
+    internal static string SuggestWritableMount(string path) =>
+        MountEntry.Find(path) is not { Point: not "/" } mount ? SuggestVolume(path)
+            : $"create the container without :ro on the volume {mount.Point}; if it has none, the disk has errors: " +
+                "see `sudo dmesg` on the host";
+
+    // Docker and Podman name an anonymous volume with 64 random hexadecimal digits.
+    [GeneratedRegex("/[0-9a-f]{64}/_data$")]
+    private static partial Regex AnonymousVolumeRegex();
+}

@@ -1,0 +1,33 @@
+using System.Text.RegularExpressions;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>A line of proc_pid_mountinfo(5).</summary>
+/// <param name="Root">The folder of the file system that is mounted; "/" for all of it.</param>
+/// <param name="Point">The mount point.</param>
+/// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>
+internal sealed partial record MountEntry(string Root, string Point, string Type)
+{
+    /// <summary>
+    /// Returns the mount of this process that contains a path, which must be absolute and free of symbolic links, and
+    /// need not exist. The path's own disk is not accessed. Returns null in a chroot that is no mount point.
+    /// </summary>
+    public static MountEntry? Find(string path) => Find(path, File.ReadLines("/proc/self/mountinfo"));
+
+    internal static MountEntry? Find(string path, IEnumerable<string> lines) => lines.Select(Parse)
+        .Where(mount => mount.Point == "/" || $"{path}/".StartsWith($"{mount.Point}/", StringComparison.Ordinal))
+        // The last mount at a point hides the earlier ones.
+        .OrderBy(mount => mount.Point.Length).LastOrDefault();
+
+    internal static MountEntry Parse(string line)
+    {
+        var fields = line.Split(' ');
+        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1]);
+    }
+
+    private static string Unescape(string field) =>
+        OctalEscapeRegex().Replace(field, escape => ((char)Convert.ToInt32(escape.Groups[1].Value, 8)).ToString());
+
+    [GeneratedRegex(@"\\([0-7]{3})")]
+    private static partial Regex OctalEscapeRegex();
+}

@@ -1,0 +1,26 @@
+using Microsoft.Data.Sqlite;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Finds the remedy for an SQLite error that comes from the database's environment.</summary>
+internal static class DatabaseErrors
+{
+    private const int CannotLock = 3850, CannotMap = 5386; // SQLITE_IOERR_LOCK, SQLITE_IOERR_SHMMAP
+
+    /// <summary>Returns the cause and remedy as a sentence without its full stop; null if they are unknown.</summary>
+    public static string? Explain(string path, SqliteException error)
+    {
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        if (error.SqliteExtendedErrorCode is CannotLock or CannotMap)
+        {
+            var type = MountEntry.Find(Posix.RealPath(folder))?.Type ?? "unknown";
+            var feature = error.SqliteExtendedErrorCode == CannotMap ? "shared memory mappings" : "file locks";
+            return $"Its file system ({type}) refuses {feature}, which SQLite needs. Put the state folder directly " +
+                "on a local disk, not on a pool or a network share; donations can stay where they are" +
+                (type == "fuse.mergerfs" ? ". Or mount the pool with cache.files=auto-full" : "");
+        }
+        return new[] { path, $"{path}-wal", $"{path}-shm" }.FirstOrDefault(FileAccessCheck.IsWriteDenied) is { } denied
+            ? $"{denied} cannot be written: {FileAccessCheck.SuggestFix(folder, denied)}" : null;
+    }
+}

@@ -1,0 +1,56 @@
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>ping</c>: a health check. It exits with 0 or 1, the only codes that container engines define.</summary>
+internal static class PingCommand
+{
+    private const ulong DefaultSeconds = 5, MaxSeconds = 86_400;
+
+    /// <param name="Seconds">The timeout; 0 for the default.</param>
+    internal sealed record Options(ulong Seconds);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var timeout = new Option<ulong>("--timeout")
+        {
+            Description = $"How long to wait for the answer (default: {DefaultSeconds}s)",
+            HelpName = "DURATION",
+            CustomParser = CommonOptions.ParseDuration,
+        };
+        var command = new Command("ping", "Check that the daemon responds; exits with 0 if it does, otherwise with 1")
+        {
+            timeout,
+        };
+        commandLine.Bind(command, parsed => new Options(parsed.GetValue(timeout)), RunAsync);
+        return command;
+    }
+
+    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    {
+        var seconds = options.Seconds == 0 ? DefaultSeconds : Math.Min(options.Seconds, MaxSeconds);
+        try
+        {
+            using var daemon = await session.ConnectAsync();
+            await daemon.Client.PingAsync(new PingRequest(), daemon.Unary(TimeSpan.FromSeconds(seconds)));
+        }
+        catch (CliException e)
+        {
+            throw ToFailure(e);
+        }
+        catch (RpcException e) when (!session.Cancellation.IsCancellationRequested)
+        {
+            throw e.StatusCode != StatusCode.DeadlineExceeded ? ToFailure(DaemonErrorMapper.From(e))
+                : new CliException(
+                    ExitCode.Failure, "timed-out",
+                    $"the daemon did not respond within {seconds} s: run `weightswarm doctor`");
+        }
+        session.Print(
+            "ping", json => json.WriteBoolean("responding", true), text => text.Line("The daemon is responding."));
+        return ExitCode.Ok;
+    }
+
+    private static CliException ToFailure(CliException error) => new(ExitCode.Failure, error.Code, error.Message);
+}
