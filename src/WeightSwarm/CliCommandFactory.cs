@@ -16,7 +16,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "daemon", "network", "invite", "donate", "donations", "drain", "unshare", "labels", "add", "adopt", "jobs",
         "proposals", "withdraw", "ls", "find", "show", "health", "status", "doctor", "open", "peers", "plan", "why",
         "decline", "declined", "accept", "restore", "export", "verify", "limits", "env", "config", "notify", "pause",
-        "resume", "acknowledge", "pin", "unpin", "service", "version", "completion", "manual", "ping",
+        "resume", "acknowledge", "pin", "unpin", "service", "version", "completion", "manual", "ping", "dashboard",
     ];
 
     private static readonly Dictionary<string, string> _aliases = new()
@@ -60,6 +60,7 @@ internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine mac
         "doctor" => DoctorCommand.Create(commandLine, machine),
         "ping" => PingCommand.Create(commandLine),
         "open" => OpenCommand.Create(commandLine, machine),
+        "dashboard" => DashboardCommand.Create(commandLine),
         "peers" => PeersCommand.Create(commandLine),
         "plan" => PlanCommand.Create(commandLine),
         "why" => WhyCommand.Create(commandLine),

@@ -217,7 +217,7 @@ internal static class DaemonServices
         .AddSingleton<PauseHandler>()
         .AddSingleton<NotificationCommandHandler>()
         .AddSingleton<NodeLabelHandler>()
-        .AddSingleton<OpenDashboardHandler>()
+        .AddSingleton<DashboardCommandHandler>()
         .AddSingleton<ModelDownloadHandler>()
         .AddSingleton<AdoptModelsHandler>()
         .AddSingleton<FindModelHandler>()
@@ -225,6 +225,7 @@ internal static class DaemonServices
         .AddSingleton<ControlService>()
         .AddSingleton<TestRestoreRunner>()
         .AddSingleton<IHttpRouteProvider, DashboardSignInEndpoint>()
+        .AddSingleton<IHttpRouteProvider, DashboardChangeGuard>()
         .AddSingleton<IHttpRouteProvider, DashboardAssets>()
         .AddSingleton<IHttpRouteProvider, OverviewPage>()
         .AddSingleton<IHttpRouteProvider, DashboardActions>()
@@ -232,6 +233,13 @@ internal static class DaemonServices
         .AddSingleton<IHttpRouteProvider, ModelPage>()
         .AddSingleton<MetricsCollector>()
         .AddSingleton<ReadinessCheck>()
+        .AddSingleton<DashboardRoutes>()
+        .AddSingleton<DashboardCredentials>()
+        .AddSingleton<DashboardSessions>()
+        .AddSingleton<SignInThrottle>()
+        .AddSingleton<LocalNetwork>()
+        .AddSingleton<RemoteAddressFinder>()
+        .AddSingleton<IRemoteSignIn, RemoteSignInEndpoint>()
         .AddSingleton<DashboardAuthenticator>();
 
     public static IServiceCollection AddHosting(this IServiceCollection services) => services

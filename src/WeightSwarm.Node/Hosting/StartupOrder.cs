@@ -77,6 +77,7 @@ internal static class StartupOrder
             .AddHosted<CopyCountRecorder>()
             .AddHosted<LoopbackHttpServer>();
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
+        if (options.DashboardListen is not null) services.AddHosted<RemoteDashboardServer>();
         return services
             .AddHosted<CatalogueSubmissionQueue>()
             .AddHosted<DownloadJobManager>()

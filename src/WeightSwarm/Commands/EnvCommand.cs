@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
@@ -45,7 +46,11 @@ internal static class EnvCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
-        var url = FormattableString.Invariant($"http://127.0.0.1:{reply.Ports.Http}");
+        var user = RemoteAccessReport.LocateUser(session);
+        var access = await GetRemoteAccessAsync(daemon, user);
+        // The programs that load models run outside the node's container.
+        var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false }
+            ? access.EndpointUrl : FormattableString.Invariant($"http://127.0.0.1:{reply.Ports.Http}");
         var lines = _tools.First(one => options.Tool is null || one.Tool == options.Tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.
@@ -60,7 +65,8 @@ internal static class EnvCommand
                 json.WriteEndArray();
             },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
-        // Under eval, the hint would appear in every new shell.
+        // Under eval, the hints would appear in every new shell.
+        if (session.Terminal.OutIsTerminal || user.InContainer) RemoteAccessReport.PrintEndpointHint(session, access);
         if (!session.Terminal.OutIsTerminal) return ExitCode.Ok;
         session.PrintHint(hub.Length > 0
             ? $"Requests for uncatalogued models go to {hub}, with your Hugging Face token if you have one."
@@ -68,6 +74,19 @@ internal static class EnvCommand
                 + "fallback = \"https://huggingface.co\" under [hub] in the configuration, and run "
                 + "'weightswarm config reload'.");
         return ExitCode.Ok;
+    }
+
+    /// <summary>Returns the daemon's outside addresses; an older daemon reports none.</summary>
+    private static async Task<DashboardReply> GetRemoteAccessAsync(DaemonConnection daemon, UserLocation user)
+    {
+        try
+        {
+            return await daemon.Client.ShowDashboardAsync(new ShowDashboardRequest { User = user }, daemon.Unary());
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
+        {
+            return new DashboardReply();
+        }
     }
 
     /// <summary>Returns the daemon's fallback hub; empty if it has none or does not report its settings.</summary>

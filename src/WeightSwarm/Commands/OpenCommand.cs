@@ -1,3 +1,4 @@
+using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -34,14 +35,27 @@ internal static class OpenCommand
     public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest(), daemon.Unary());
-        session.Print("open", json => json.WriteString("address", reply.Address), text => text.Line(reply.Address));
+        var user = RemoteAccessReport.LocateUser(session);
+        var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest { User = user }, daemon.Unary());
+        var isElsewhere = user.InContainer || user.SshClient.Length > 0 || !HasDesktop(session.CallerEnvironment);
+        var useRemote = isElsewhere && reply.RemoteAddress.Length > 0;
+        session.Print("open",
+            json =>
+            {
+                json.WriteString("address", reply.Address);
+                if (reply.RemoteAddress.Length > 0) json.WriteString("remote_address", reply.RemoteAddress);
+            },
+            text => text.Unwrapped(useRemote ? reply.RemoteAddress : reply.Address));
         if (options.PrintOnly || session.Json) return ExitCode.Ok;
-        if (GetForwardCommand(session.CallerEnvironment, reply.Port) is { } forward)
+        if (useRemote) session.PrintHint("Open this link in your browser.");
+        else if (user.InContainer)
+            session.PrintHint("This link works only inside the container, unless it shares the host's network.");
+        else if (GetForwardCommand(session.CallerEnvironment, reply.Port) is { } forward)
             session.PrintHint(
                 $"You are connected over ssh. Run `{forward}` on your own computer, then open the link there.");
         else if (await LaunchAsync(reply.Address, session, machine)) session.PrintHint("Opening it in your browser.");
         else session.PrintHint("Open this link in a browser on this machine.");
+        if (isElsewhere && reply.Access is { } access) RemoteAccessReport.PrintNextSteps(session, access);
         session.PrintHint("The link works once, within ten minutes; anyone who has it can control this node.");
         return ExitCode.Ok;
     }
@@ -74,8 +88,7 @@ internal static class OpenCommand
     /// </summary>
     private static string? WriteRedirectPage(string address, Func<string, string?> environment)
     {
-        if (string.IsNullOrEmpty(environment("DISPLAY")) && string.IsNullOrEmpty(environment("WAYLAND_DISPLAY")))
-            return null;
+        if (!HasDesktop(environment)) return null;
         if (environment("XDG_RUNTIME_DIR") is not { Length: > 0 } folder || !Directory.Exists(folder)) return null;
         var path = Path.Combine(folder, "weightswarm-open.html");
         File.Delete(path);
@@ -89,6 +102,9 @@ internal static class OpenCommand
         file.WriteLine($"""<title>WeightSwarm</title><a href="{address}">Open WeightSwarm</a>""");
         return path;
     }
+
+    private static bool HasDesktop(Func<string, string?> environment) =>
+        !string.IsNullOrEmpty(environment("DISPLAY")) || !string.IsNullOrEmpty(environment("WAYLAND_DISPLAY"));
 
     /// <summary>Returns the ssh command that forwards the dashboard's port, or null outside an ssh session.</summary>
     private static string? GetForwardCommand(Func<string, string?> environment, uint port)

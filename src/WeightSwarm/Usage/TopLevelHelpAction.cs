@@ -22,7 +22,8 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
             ]),
         ("Curate the catalogue", ["proposals", "withdraw"]),
         ("Inspect copy placement", ["why", "plan", "labels"]),
-        ("Set up this machine", ["daemon", "ping", "service", "config", "completion", "manual", "version"]),
+        ("Set up this machine",
+            ["daemon", "ping", "service", "config", "dashboard", "completion", "manual", "version"]),
     ];
 
     /// <summary>Replaces the parser's default top-level help.</summary>

@@ -14,7 +14,7 @@ internal sealed class ControlService(
     CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing, PinHandler pins,
     BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
-    PingHandler ping, OpenDashboardHandler web,
+    PingHandler ping, DashboardCommandHandler web,
     FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving,
     SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
@@ -204,7 +204,17 @@ internal sealed class ControlService(
     public override Task<ReceiversReply> TestReceivers(TestReceiversRequest request, ServerCallContext context) =>
         notifying.TestAsync(request, context.CancellationToken);
 
-    public override Task<OpenWebReply> OpenWeb(OpenWebRequest request, ServerCallContext context) => web.OpenAsync();
+    public override Task<OpenWebReply> OpenWeb(OpenWebRequest request, ServerCallContext context) =>
+        web.OpenAsync(request);
+
+    public override Task<DashboardReply> ShowDashboard(ShowDashboardRequest request, ServerCallContext context) =>
+        web.ShowAsync(request, context.CancellationToken);
+
+    public override Task<DashboardReply> SetDashboardPassword(
+        SetDashboardPasswordRequest request, ServerCallContext context) => web.SetPasswordAsync(request);
+
+    public override Task<DashboardReply> SetMetricsToken(SetMetricsTokenRequest request, ServerCallContext context) =>
+        web.SetTokenAsync(request);
 
     public override Task<LabelsReply> ShowLabels(ShowLabelsRequest request, ServerCallContext context) =>
         labels.ShowLabelsAsync(request, context.CancellationToken);

@@ -11,6 +11,9 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
 
+    /// <summary>Whether the user has a remote session, which a button ends.</summary>
+    public bool CanSignOut { get; init; }
+
     public Html Render() => Html.Of($"""
         <!doctype html>
         <html lang="en">
@@ -28,8 +31,7 @@ internal sealed record DashboardPage(string Title, Html Main)
         <header class="top">
         <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm</a>
-        <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
-            : Html.Of($"Read-only. Run {ShellCommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>
+        {RenderAccess()}
         </header>
         <p class="silence" role="status" hidden>The node is not responding. This page may be out of date.</p>
         <main id="main" tabindex="-1">
@@ -40,4 +42,13 @@ internal sealed record DashboardPage(string Title, Html Main)
         </html>
 
         """);
+
+    private Html RenderAccess() => CanSignOut
+        ? Html.Of($"""
+            <form class="reader" method="post" action="{SignInPage.SignOutPath}"><button>Sign out</button></form>
+            """)
+        : Html.Of($"""
+            <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
+                : Html.Of($"Read-only. Run {ShellCommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>
+            """);
 }

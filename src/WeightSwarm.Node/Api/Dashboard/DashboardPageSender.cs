@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Api.Dashboard;
@@ -47,6 +48,7 @@ internal static class DashboardPageSender
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.ContentType = "text/html; charset=utf-8";
+        page = page with { CanSignOut = DashboardSessions.IsSignedIn(context) };
         return context.Response.WriteAsync(
             PrefixLinks(context.Request.PathBase, page.Render().ToString()), context.RequestAborted);
     }

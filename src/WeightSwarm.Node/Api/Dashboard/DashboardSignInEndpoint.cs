@@ -12,8 +12,11 @@ namespace WeightSwarm.Node.Api.Dashboard;
 internal sealed class DashboardSignInEndpoint(DashboardAuthenticator pass) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.Use((context, next) =>
-        context.Request.Path == "/" && context.Request.Query[DashboardAuthenticator.KeyName] is [{ Length: > 0 } key]
-            ? SignInAsync(context, key) : next(context));
+        GetLinkKey(context.Request) is { } key ? SignInAsync(context, key) : next(context));
+
+    /// <summary>Returns the key if the request is for a sign-in link, and null otherwise.</summary>
+    public static string? GetLinkKey(HttpRequest request) =>
+        request.Path == "/" && request.Query[DashboardAuthenticator.KeyName] is [{ Length: > 0 } key] ? key : null;
 
     private Task SignInAsync(HttpContext context, string key)
     {

@@ -38,12 +38,19 @@ internal sealed class DashboardAuthenticator(StateFolder state, LocalHttpPort po
     public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
         $"http://127.0.0.1:{port.Number}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
+    /// <summary>Uses up the key of a sign-in link. Returns false if it is invalid, expired or already used.</summary>
+    public bool TryUseLink(string key) => IsValid($"link-{_run}", key, LinkMs) && IsFirstUse(key);
+
+    /// <summary>Creates a random path prefix for a session, without a trailing slash.</summary>
+    public static string CreateScope() =>
+        ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
+
     /// <summary>Validates the one-time key from a sign-in link and sets the session cookie.</summary>
     /// <returns>The path that the cookie is scoped to; null if the key is invalid, expired or already used.</returns>
     public string? SignIn(HttpContext context, string key)
     {
-        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return null;
-        var scope = ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
+        if (!TryUseLink(key)) return null;
+        var scope = CreateScope();
         var pass = Sign(PassPurpose, clock.Now.UnixMs + PassMs);
         // Scripts post to /do/ directly, and no page can redirect them to another port.
         foreach (var path in CrossSiteRequestDetector.IsBrowser(context.Request) ? [scope] : new[] { scope, "/do" })
@@ -69,9 +76,9 @@ internal sealed class DashboardAuthenticator(StateFolder state, LocalHttpPort po
         (request.PathBase, request.Path) = (new PathString(path[..end]), new PathString(path[end..]));
     }
 
-    /// <summary>Whether a request comes from a signed-in user.</summary>
-    public bool IsOwner(HttpRequest request) =>
-        request.Cookies.TryGetValue(CookieName, out var pass) && IsValid(PassPurpose, pass, PassMs);
+    /// <summary>Whether a request comes from a signed-in user, local or remote.</summary>
+    public bool IsOwner(HttpRequest request) => DashboardSessions.IsSignedIn(request.HttpContext)
+        || request.Cookies.TryGetValue(CookieName, out var pass) && IsValid(PassPurpose, pass, PassMs);
 
     private bool IsFirstUse(string key)
     {

@@ -1,10 +1,21 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>A component that serves its own routes on the local HTTP server.</summary>
+/// <summary>A component that serves its own routes on the dashboard's servers.</summary>
 internal interface IHttpRouteProvider
 {
-    /// <summary>Maps the component's routes. Requests come from this machine and have a loopback Host header.</summary>
+    /// <summary>
+    /// Maps the component's routes, once for each server. A GET request comes from any user of this machine or from a
+    /// signed-in remote user, and must change nothing. Other methods arrive only from a signed-in user's own forms.
+    /// </summary>
     void Map(WebApplication app);
+}
+
+/// <summary>The middleware that keeps remote users who have not signed in away from all routes.</summary>
+internal interface IRemoteSignIn
+{
+    /// <summary>Passes a signed-in user's request on, and responds to any other itself.</summary>
+    Task HandleAsync(HttpContext context, PasswordHash password, RequestDelegate next);
 }

@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Api.Http;
 /// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, ILogger<LanHttpServer> log)
-    : IsolatedWebServer("lan")
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, LocalHttpPort port,
+    ILogger<LanHttpServer> log) : IsolatedWebServer("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =
@@ -26,7 +26,7 @@ internal sealed partial class LanHttpServer(
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
-        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.HttpConnections;
+        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.GetLanConnections(options);
         kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
     }
 
@@ -36,7 +36,11 @@ internal sealed partial class LanHttpServer(
 
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
-    protected override void OnStarted() => LogListening(Port);
+    protected override void OnStarted()
+    {
+        port.Lan = Port;
+        LogListening(Port);
+    }
 
     /// <summary>Whether a Host header, given without its port, can only refer to a local network machine.</summary>
     internal static bool IsLocalHostName(string host, string machine) =>

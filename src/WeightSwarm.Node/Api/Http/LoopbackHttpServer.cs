@@ -11,10 +11,13 @@ namespace WeightSwarm.Node.Api.Http;
 /// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LoopbackHttpServer(
-    DaemonOptions options, LocalHttpPort port, MetricsCollector metrics, ReadinessCheck ready,
-    IEnumerable<IHttpRouteProvider> parts, HuggingFaceApiEndpoint endpoint) : IsolatedWebServer("http")
+    DaemonOptions options, LocalHttpPort port, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
+    : IsolatedWebServer("http")
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
+
+    private static readonly string[] _proxyHeaders =
+        ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"];
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
@@ -31,29 +34,24 @@ internal sealed class LoopbackHttpServer(
 
     protected override void Map(WebApplication app)
     {
-        app.Use((context, next) => _loopbackNames.Contains(context.Request.Host.Host)
-            ? next(context) : RejectAsync(context));
+        // An owner who has asked for a login must not lose it to a wrong port number. One who has not may rely on a
+        // proxy with a login of its own.
+        if (options.DashboardListen is not null)
+            app.Use((context, next) => !IsProxied(context.Request) ? next(context) : DashboardRoutes.RejectAsync(
+                context, StatusCodes.Status403Forbidden,
+                "this port has no login and accepts no requests from a proxy: point the proxy at port "
+                + $"{port.Dashboard} (dashboard.listen)"));
+        app.Use((context, next) => _loopbackNames.Contains(context.Request.Host.Host) ? next(context)
+            : DashboardRoutes.RejectAsync(
+                context, StatusCodes.Status421MisdirectedRequest,
+                "this server accepts requests only for 127.0.0.1 and localhost"));
         app.Use((context, next) => context.GetEndpoint() is null ? endpoint.HandleAsync(context) : next(context));
-        app.MapGet("/healthz", context => context.Response.WriteAsync("ok\n"));
-        app.MapGet("/readyz", async context =>
-        {
-            var problem = await ready.GetProblemAsync(context.RequestAborted);
-            if (problem.Length > 0) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-            await context.Response.WriteAsync(problem.Length > 0 ? $"{problem}\n" : "ready\n");
-        });
-        app.MapGet("/metrics", async context =>
-        {
-            context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-            await context.Response.WriteAsync(await metrics.WriteAsync(context.RequestAborted));
-        });
-        foreach (var part in parts) part.Map(app);
+        routes.Map(app);
     }
 
     protected override void OnStarted() => port.Number = Port;
 
-    private static Task RejectAsync(HttpContext context)
-    {
-        context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
-        return context.Response.WriteAsync("this server accepts requests only for 127.0.0.1 and localhost\n");
-    }
+    // By default nginx adds no header and rewrites Host, but uses HTTP/1.0, as otherwise only simple probes do.
+    private static bool IsProxied(HttpRequest request) => _proxyHeaders.Any(request.Headers.ContainsKey)
+        || HttpProtocol.IsHttp10(request.Protocol) && request.Path.Value is not ("/healthz" or "/readyz");
 }

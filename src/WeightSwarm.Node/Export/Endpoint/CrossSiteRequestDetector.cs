@@ -21,10 +21,12 @@ internal static class CrossSiteRequestDetector
 
     /// <summary>
     /// Whether a browser sent the request without identifying its initiator. Over plain HTTP, browsers send
-    /// Sec-Fetch-Site only to loopback, and a page can suppress the Referer.
+    /// Sec-Fetch-Site only to loopback, and a page can suppress the Referer. Other sites cannot send the cookie of a
+    /// remote dashboard session.
     /// </summary>
     public static bool HasUnknownSource(HttpRequest request) =>
-        IsBrowser(request) && !request.Headers.ContainsKey(FetchSite);
+        IsBrowser(request) && !request.Headers.ContainsKey(FetchSite)
+        && request.HttpContext.User.Identity?.IsAuthenticated != true;
 
     public static bool IsBrowser(HttpRequest request) => request.Headers.ContainsKey(FetchSite)
         || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);

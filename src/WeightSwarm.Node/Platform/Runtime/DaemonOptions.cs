@@ -14,6 +14,9 @@ public sealed record DaemonOptions
     /// <summary>The default of <see cref="HttpPort"/>.</summary>
     public const int DefaultHttpPort = 6892;
 
+    /// <summary>The port of a <see cref="DashboardListen"/> that is given as an address alone.</summary>
+    public const int DefaultDashboardPort = 6894;
+
     /// <summary>Absolute path of the folder that contains the node's key, database and control socket.</summary>
     public required string StateFolder { get; init; }
 
@@ -63,6 +66,9 @@ public sealed record DaemonOptions
 
     /// <summary>TCP port that serves models to the LAN; null disables it, 0 picks a free port.</summary>
     public int? LanPort { get; init; }
+
+    /// <summary>Where the dashboard listens for other machines; null disables that, port 0 picks a free port.</summary>
+    public IPEndPoint? DashboardListen { get; init; }
 
     /// <summary>
     /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. The servers of a bound daemon also

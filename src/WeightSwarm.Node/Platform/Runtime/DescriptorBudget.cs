@@ -63,7 +63,7 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     /// <summary>The most tunnels that end at this node, 2 to 128. Each needs up to two descriptors.</summary>
     public int Tunnels => Math.Min(GetShare(3) / 2, 128);
 
-    /// <summary>The most connections to each of the two HTTP ports, local and LAN.</summary>
+    /// <summary>The most connections to the local HTTP port, and to the LAN ports together.</summary>
     public int HttpConnections => GetShare(6);
 
     /// <summary>The most connections to the control socket.</summary>
@@ -74,6 +74,10 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
 
     /// <summary>The most inotify(7) instances, of which a user has 128 for all programs.</summary>
     public int FolderWatchers => Math.Min(GetShare(2), 32);
+
+    /// <summary>Returns the most connections to each enabled LAN port: the model endpoint and the dashboard.</summary>
+    public int GetLanConnections(DaemonOptions options) =>
+        options is { LanPort: not null, DashboardListen: not null } ? HttpConnections / 2 : HttpConnections;
 
     private int Fixed => RuntimeDescriptors + Reserved + (1 + DownloadEngines) * PerIdleEngine;
 

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -20,6 +21,9 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
     /// <summary>The bound TCP port; 0 before the server starts and for a Unix socket.</summary>
     public int Port { get; private set; }
 
+    /// <summary>The daemon's option that selects the port, for error messages.</summary>
+    protected virtual string PortOption => $"--{name}-port";
+
     protected abstract void Listen(KestrelServerOptions kestrel);
 
     /// <summary>Registers services that are private to this listener.</summary>
@@ -33,6 +37,9 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
     }
 
     protected abstract void Map(WebApplication app);
+
+    /// <summary>Explains a failure to listen, other than a port in use; null if it is unexpected.</summary>
+    protected virtual string? ExplainBindFailure(SocketException error) => null;
 
     /// <summary>Called once the server is listening.</summary>
     protected virtual void OnStarted()
@@ -65,7 +72,11 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
         {
             throw new DaemonSetupException(
                 $"the {name} port is in use ({e.Message}); stop the program that uses it, or choose another with " +
-                $"--{name}-port");
+                PortOption);
+        }
+        catch (SocketException e) when (ExplainBindFailure(e) is { } explanation)
+        {
+            throw new DaemonSetupException(explanation, e);
         }
         Port = GetPort(_app);
         OnStarted();

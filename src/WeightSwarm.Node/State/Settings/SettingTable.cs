@@ -87,6 +87,59 @@ public static class SettingTable
         Example = "dht.example.org:6881",
     };
 
+    /// <summary>The address and port at which the dashboard is served to other machines.</summary>
+    public static Setting DashboardListen { get; } = new(
+        "dashboard.listen", SettingValueType.ListenEndPoint, "",
+        "Address and port that serve the dashboard and metrics to other machines, behind a login; a port alone means " +
+        "all addresses; disabled if not set")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_LISTEN",
+        Flag = "--dashboard-listen",
+        Example = "0.0.0.0:6894",
+    };
+
+    /// <summary>The URL at which users reach <see cref="DashboardListen"/>.</summary>
+    public static Setting DashboardUrl { get; } = new(
+        "dashboard.url", SettingValueType.SiteUrl, "",
+        "Address at which you open the dashboard, if it is behind a reverse proxy or in a container; detected if not " +
+        "set")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_URL",
+        IsLive = true,
+        Example = "https://swarm.example.org",
+    };
+
+    /// <summary>Additional host names that the remote dashboard accepts.</summary>
+    public static Setting DashboardHosts { get; } = new(
+        "dashboard.hosts", SettingValueType.Host, "",
+        "Host names that the dashboard accepts besides that of its URL, IP addresses and local names such as nas.local")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_HOSTS",
+        IsList = true,
+        IsLive = true,
+        Example = "nas.example.org",
+    };
+
+    /// <summary>The reverse proxies whose forwarded headers the remote dashboard trusts.</summary>
+    public static Setting DashboardProxies { get; } = new(
+        "dashboard.proxies", SettingValueType.AddressRange, "",
+        "Addresses or ranges of the reverse proxies whose X-Forwarded headers the dashboard trusts")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_PROXIES",
+        IsList = true,
+        Example = "127.0.0.1",
+    };
+
+    /// <summary>The file that contains the remote dashboard's password.</summary>
+    public static Setting DashboardPasswordFile { get; } = new(
+        "dashboard.password-file", SettingValueType.FilePath, "",
+        "File that contains the dashboard's password, used instead of the one from 'weightswarm dashboard password'")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_PASSWORD_FILE",
+        IsLive = true,
+        Example = "/run/secrets/dashboard-password",
+    };
+
     /// <summary>The upload rate limit.</summary>
     public static Setting Upload { get; } = new(
         "limits.upload", SettingValueType.Rate, "unlimited", "Maximum upload rate to other machines")
@@ -282,6 +335,7 @@ public static class SettingTable
     [
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
         HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
+        DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,

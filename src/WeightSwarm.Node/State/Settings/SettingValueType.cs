@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
@@ -38,6 +39,22 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     public static SettingValueType OutsidePort { get; } = new(
         "a port", "N", "a number from 1 to 65535", text => Port.Read(text) is int port and > 0 ? port : null);
 
+    /// <summary>The setting type for a listen address with its port: an <see cref="IPEndPoint"/>.</summary>
+    public static SettingValueType ListenEndPoint { get; } = new(
+        "a listen address", "IP:PORT", "an IP address, a port or both, such as 0.0.0.0:6894 or [::]:6894",
+        ParseEndPoint);
+
+    /// <summary>The setting type for an IP address or a range of them: an <see cref="IPNetwork"/>.</summary>
+    public static SettingValueType AddressRange { get; } = new(
+        "an IP address or range", "IP[/BITS]", "an address such as 127.0.0.1, or a range such as 172.18.0.0/16",
+        text => text.Split('/') switch
+        {
+            [var one] when ParseAddress(one) is { } ip => new IPNetwork(ip, 8 * ip.GetAddressBytes().Length),
+            [var first, _] when ParseAddress(first) is not null && IPNetwork.TryParse(text, out var range)
+                && range.PrefixLength > 0 => range,
+            _ => null,
+        });
+
     /// <summary>The setting type for a bool.</summary>
     public static SettingValueType Boolean { get; } = new(
         "a boolean", "true|false", "true or false", text => text.ToLowerInvariant() switch
@@ -66,6 +83,10 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     public static SettingValueType Folder { get; } = new(
         "an absolute path", "PATH", "a path that starts with /, such as /mnt/disk2/weightswarm",
         text => Path.IsPathRooted(text) ? text : null);
+
+    /// <summary>The setting type for a file: an absolute path, as a string.</summary>
+    public static SettingValueType FilePath { get; } =
+        Folder with { Remedy = "a path that starts with /, such as /run/secrets/password" };
 
     /// <summary>The setting type for a DHT node address: HOST:PORT, as a string.</summary>
     public static SettingValueType DhtNode { get; } = new(
@@ -98,6 +119,11 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         text => ParseUrl(text.Trim().TrimEnd('/') + "/") is { Scheme: "http" or "https", UserInfo: "" } url
             ? url : null);
 
+    /// <summary>The setting type for a web site that has a host and port to itself: a <see cref="Uri"/>.</summary>
+    public static SettingValueType SiteUrl { get; } = new(
+        "a site URL", "URL", "an http:// or https:// URL without a path, such as https://swarm.example.org",
+        text => ServerUrl.Read(text) is Uri { AbsolutePath: "/" } url ? url : null);
+
     /// <summary>The setting type for one entry of a NO_PROXY list, as a string.</summary>
     public static SettingValueType HostPattern { get; } = new(
         "a host pattern", "HOST", "a host, a domain or an address range, such as .example.org or 10.0.0.0/8",
@@ -120,6 +146,20 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     private static Uri? ParseUrl(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Host.Length: > 0, Query: "", Fragment: "" }
             ? url : null;
+
+    // The parser also accepts shortened IPv4 addresses, and ignores a port after brackets.
+    private static IPAddress? ParseAddress(string text) => IPAddress.TryParse(text, out var address)
+        && (text.Contains(':') ? !text.Contains("]:", StringComparison.Ordinal) : $"{address}" == text)
+        ? address : null;
+
+    private static IPEndPoint? ParseEndPoint(string text)
+    {
+        if (ParseAddress(text) is { } alone) return new IPEndPoint(alone, DaemonOptions.DefaultDashboardPort);
+        var colon = text.LastIndexOf(':');
+        var address = colon > 0 ? ParseAddress(text[..colon])
+            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
+        return address is not null && Port.Read(text[(colon + 1)..]) is int port ? new IPEndPoint(address, port) : null;
+    }
 
     private static object? ParseRate(string text)
     {

@@ -1,0 +1,74 @@
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>
+/// The sign-in page of the remote dashboard. Strangers can see it, so it does not use the layout of the other pages,
+/// which shows the node's version.
+/// </summary>
+internal static class SignInPage
+{
+    public const string FormPath = "/sign-in", SignOutPath = "/sign-out";
+
+    /// <summary>Sends the form, with an error message in which backticks mark code; empty for none.</summary>
+    public static Task SendFormAsync(HttpContext context, int status, string error)
+    {
+        // The status requires this header. Browsers show the page if they do not know the scheme.
+        if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = "Form";
+        return SendAsync(context, status, "Sign in", Html.Of($"""
+            <section class="answer sign-in"><h1>Sign in</h1>
+            {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
+            <form method="post" action="{FormPath}">
+            <label>Password<input type="password" name="password" autocomplete="current-password" required
+                autofocus></label>
+            <button>Sign in</button>
+            </form>
+            <p class="small">Forgot it? Run <code>weightswarm dashboard password</code> on the node.</p></section>
+            """));
+    }
+
+    /// <summary>Sends a page that leads to the overview under a new session's path.</summary>
+    public static Task SendSignedInAsync(HttpContext context, string scope)
+    {
+        // An HTTP redirect would count as part of a referring site's navigation, and omit the cookie.
+        context.Response.Headers["Refresh"] = $"0; url={scope}/";
+        return SendAsync(context, StatusCodes.Status200OK, "Signed in", Html.Of($"""
+            <section class="answer well"><h1>Signed in</h1>
+            <p class="lead"><a id="session" href="{scope}/">Go to the overview</a></p></section>
+            """));
+    }
+
+    private static Task SendAsync(HttpContext context, int status, string title, Html main)
+    {
+        DashboardPageSender.SetSecurityHeaders(context.Response);
+        context.Response.StatusCode = status;
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.ContentType = "text/html; charset=utf-8";
+        return context.Response.WriteAsync(Render(title, main).ToString(), context.RequestAborted);
+    }
+
+    private static Html Render(string title, Html main) => Html.Of($"""
+        <!doctype html>
+        <html lang="en">
+        <head>
+        <meta charset="utf-8">
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <meta name="color-scheme" content="light dark">
+        <title>{title} · WeightSwarm</title>
+        <link rel="icon" href="{DashboardAssets.GetUrl("icon.svg")}" type="image/svg+xml">
+        <link rel="stylesheet" href="{DashboardAssets.GetUrl("page.css")}">
+        <link rel="stylesheet" href="{DashboardAssets.GetUrl("sign-in.css")}">
+        <script src="{DashboardAssets.GetUrl("sign-in.js")}" defer></script>
+        </head>
+        <body>
+        <header class="top"><p class="brand"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30"
+            height="30">WeightSwarm</p></header>
+        <main>
+        {main}
+        </main>
+        </body>
+        </html>
+
+        """);
+}

@@ -1,0 +1,49 @@
+using System.Net.Sockets;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>Distinguishes clients on the local network from those on the internet. Thread-safe.</summary>
+internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalInterface>> readInterfaces)
+{
+    private const long RefreshMs = 10_000;
+
+    private static readonly OriginAddressPolicy _private = new(Public: false, Private: true, Loopback: true);
+
+    private readonly Lock _lock = new();
+    private IReadOnlyList<LocalInterface> _interfaces = [];
+    private long _readMs;
+
+    public LocalNetwork(Clock clock) : this(clock, LocalInterface.ReadAll) { }
+
+    /// <summary>
+    /// Whether an address is private or on a subnet of this machine. Labs, and homes with IPv6, use public addresses.
+    /// </summary>
+    public bool Contains(IPAddress address) => _private.Allows(address)
+        || GetInterfaces().Any(link => link.Addresses.Any(own => own.SharesSubnetWith(Unmap(address))));
+
+    /// <summary>Returns the address under which a client is limited: on the internet, a /64 is one client.</summary>
+    public IPAddress GetClientKey(IPAddress address) =>
+        Unmap(address) is { AddressFamily: AddressFamily.InterNetworkV6 } && !Contains(address)
+            ? new IPNetwork(address, 64).BaseAddress : Unmap(address);
+
+    /// <summary>Returns the address at which the local network most likely reaches this machine, if any.</summary>
+    public IPAddress? FindOwnAddress(bool onlyIPv4) => GetInterfaces().Where(link => !link.IsLoopback)
+        .OrderByDescending(link => link.HasGateway).SelectMany(link => link.Addresses)
+        .Where(own => !own.IsLinkLocal && (!onlyIPv4 || own.Ip.AddressFamily == AddressFamily.InterNetwork))
+        .Select(own => own.Ip).OrderBy(ip => ip.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
+
+    /// <summary>Converts the form in which a dual-stack socket reports IPv4 clients.</summary>
+    public static IPAddress Unmap(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    private IReadOnlyList<LocalInterface> GetInterfaces()
+    {
+        lock (_lock)
+        {
+            var now = clock.Now.MonotonicMs;
+            if (now - _readMs >= RefreshMs) (_interfaces, _readMs) = (readInterfaces(), now);
+            return _interfaces;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>dashboard</c>: manages access to the dashboard and the metrics from other machines.</summary>
+internal static class DashboardCommand
+{
+    internal sealed record ShowOptions;
+
+    internal sealed record CredentialOptions(bool Remove);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var command = new Command("dashboard", "Show how other machines can reach the dashboard")
+        {
+            CreateCredentialCommand(
+                commandLine, "password",
+                "Set the dashboard's password, typed or from standard input, and sign everyone out",
+                "Remove the password, which closes the dashboard to other machines", SetPasswordAsync),
+            CreateCredentialCommand(
+                commandLine, "token", "Print a new token for reading /metrics from other machines, replacing the old",
+                "Revoke the token without creating another", SetTokenAsync),
+        };
+        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        return command;
+    }
+
+    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var request = new ShowDashboardRequest { User = RemoteAccessReport.LocateUser(session) };
+        RemoteAccessReport.Print(session, await daemon.Client.ShowDashboardAsync(request, daemon.Unary()));
+        return ExitCode.Ok;
+    }
+
+    public static async Task<ExitCode> SetPasswordAsync(CredentialOptions options, Session session)
+    {
+        // Connect first, so that nobody types a password twice for a daemon that is not running.
+        using var daemon = await session.ConnectAsync();
+        var request = new SetDashboardPasswordRequest
+        {
+            User = RemoteAccessReport.LocateUser(session),
+            Remove = options.Remove,
+            Password = options.Remove ? "" : await PasswordPrompt.ReadNewAsync(session),
+        };
+        RemoteAccessReport.Print(session, await daemon.Client.SetDashboardPasswordAsync(request, daemon.Unary()));
+        return ExitCode.Ok;
+    }
+
+    public static async Task<ExitCode> SetTokenAsync(CredentialOptions options, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var request = new SetMetricsTokenRequest
+        {
+            User = RemoteAccessReport.LocateUser(session),
+            Remove = options.Remove,
+        };
+        var reply = await daemon.Client.SetMetricsTokenAsync(request, daemon.Unary());
+        if (options.Remove) RemoteAccessReport.Print(session, reply);
+        else RemoteAccessReport.PrintToken(session, reply);
+        return ExitCode.Ok;
+    }
+
+    private static Command CreateCredentialCommand(
+        CommandLine commandLine, string name, string description, string removal,
+        Func<CredentialOptions, Session, Task<ExitCode>> run)
+    {
+        var remove = new Option<bool>("--remove") { Description = removal };
+        var command = new Command(name, description) { remove };
+        commandLine.Bind(command, parsed => new CredentialOptions(parsed.GetValue(remove)), run);
+        return command;
+    }
+}

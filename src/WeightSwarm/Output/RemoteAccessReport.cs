@@ -1,0 +1,105 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints how the node is reached from outside its machine or container, and what is missing.</summary>
+internal static class RemoteAccessReport
+{
+    public static UserLocation LocateUser(Session session)
+    {
+        // CLIENT PORT SERVER PORT, see sshd(8).
+        var (client, server) = session.CallerEnvironment("SSH_CONNECTION")?.Split(' ') is [var from, _, var to, _]
+            ? (from, to) : ("", "");
+        return new UserLocation
+        {
+            InContainer = Container.IsSet(session.Terminal.Environment),
+            SshClient = client,
+            SshServer = server,
+        };
+    }
+
+    public static void Print(Session session, DashboardReply reply)
+    {
+        var local = FormattableString.Invariant($"http://127.0.0.1:{reply.Port}");
+        session.Print("dashboard",
+            json =>
+            {
+                json.WriteString("local_url", local);
+                json.WriteString("listen", reply.Listen.Length > 0 ? reply.Listen : null);
+                json.WriteString("url", reply.Url.Length > 0 ? reply.Url : null);
+                json.WriteBoolean("has_password", reply.HasPassword);
+                json.WriteBoolean("has_token", reply.HasToken);
+                json.WriteNumber("sessions", reply.Sessions);
+            },
+            text =>
+            {
+                text.Fact("local", local);
+                text.Fact("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
+                    : $"{reply.Url} (listening on {reply.Listen})".TrimStart());
+                text.Fact("password", (reply.HasPassword ? "set" : "none")
+                    + (reply.PasswordFile.Length > 0 ? $", from {reply.PasswordFile}" : ""));
+                text.Fact("token", reply.HasToken ? "set" : "none");
+                text.Fact("signed in", Plural.Format(reply.Sessions, "browser"));
+            });
+        PrintNextSteps(session, reply);
+    }
+
+    public static void PrintToken(Session session, DashboardReply reply)
+    {
+        session.Print(
+            "dashboard-token", json => json.WriteString("token", reply.Token), text => text.Unwrapped(reply.Token));
+        session.PrintHint(
+            $"Send it as a bearer token to {reply.Url}/metrics. It cannot change the node, and is not shown again.");
+        PrintNextSteps(session, reply);
+    }
+
+    /// <summary>Prints what the user must still do to reach the dashboard from outside, if anything.</summary>
+    public static void PrintNextSteps(Session session, DashboardReply reply)
+    {
+        var inContainer = Container.IsSet(session.Terminal.Environment);
+        if (reply.Listen.Length == 0)
+            session.PrintHint(inContainer
+                ? "To reach the dashboard from outside the container, create the container with "
+                    + $"`-e {SettingTable.DashboardListen.Variable}=6894 -p 6894:6894`."
+                : "To reach the dashboard from other machines, add listen = \"0.0.0.0:6894\" under [dashboard] in the "
+                    + "configuration, and restart the daemon.");
+        if (!reply.HasPassword)
+            session.PrintHint(reply.PasswordFile.Length == 0
+                ? "Remote access needs a password: run `weightswarm dashboard password`."
+                : $"Remote access needs a valid password in {reply.PasswordFile}; the daemon's log has the details.");
+        else if (inContainer && reply.Url.StartsWith("http://127.0.0.1:", StringComparison.Ordinal))
+            session.PrintHint(
+                "The address works on the container's host, if the port is published under the same number. On "
+                + "another machine, replace 127.0.0.1 with the host's name. To have that address printed, set "
+                + $"{SettingTable.DashboardUrl.Variable}.");
+        else if (reply is { Listen.Length: > 0, Url.Length: 0 })
+            session.PrintHint(
+                $"No address of {reply.Listen} is known to work from where you are. If you use a reverse proxy, set "
+                + $"{SettingTable.DashboardUrl.Name} to its address.");
+    }
+
+    /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>
+    public static void PrintEndpointHint(Session session, DashboardReply reply)
+    {
+        var inContainer = Container.IsSet(session.Terminal.Environment);
+        var isOpen = reply is { EndpointUrl.Length: > 0, EndpointPrivate: false };
+        if (!inContainer)
+        {
+            if (isOpen) session.PrintHint($"On other machines, use {reply.EndpointUrl} instead.");
+        }
+        else if (reply.EndpointPrivate)
+            session.PrintHint(
+                "This address works only inside the container, because the LAN port serves only the models of a public "
+                + "network. Restore the model to a volume instead.");
+        else if (!isOpen)
+            session.PrintHint(
+                "This address works only inside the container. For programs outside it, create the container with "
+                + $"`-e {SettingTable.LanPort.Variable}=6893 -p 6893:6893`.");
+        else if (session.Terminal.OutIsTerminal)
+            session.PrintHint(
+                "The port must be published under the same number. On another machine, use the name of the "
+                + "container's host.");
+    }
+}
