@@ -15,7 +15,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
 
     /// <summary>The remedy for a daemon that must be restarted, whether or not it is the system service.</summary>
     public string RestartRemedy => IsService
-        ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `journalctl -u weightswarm`"
+        ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `sudo journalctl -u weightswarm`"
         : Container.IsCurrent ? Container.RestartAdvice
         : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
 
@@ -86,6 +86,6 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
             DiagnosticKinds.DaemonDown, folder, state == "failed"
                 ? $"The service has failed{(journal.Output.Length > 0 ? $"; last log line: {journal.Output}" : "")}"
                 : "The service is stopped, so nothing is being shared or monitored",
-            "Start it with `sudo systemctl restart weightswarm`; see `journalctl -u weightswarm` for details");
+            "Start it with `sudo systemctl restart weightswarm`; see `sudo journalctl -u weightswarm` for details");
     }
 }

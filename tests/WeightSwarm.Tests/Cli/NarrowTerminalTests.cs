@@ -63,8 +63,12 @@ public sealed class NarrowTerminalTests
         var run = new CliRun { IsTerminal = true, Width = width, Variables = { ["NO_COLOR"] = "1" } };
         var result = await daemon.RunAsync(run, command.Split(' '));
         Assert.True(result.Out.Length > 0, $"exit {result.Code}: {result.Error}");
-        foreach (var line in result.Out.Split('\n'))
+        foreach (var line in result.Out.Split('\n').Where(line => !IsOneCommand(line.Trim())))
             Assert.True(TextWrapper.GetWidth(line) <= width,
                 $"{TextWrapper.GetWidth(line)} columns: {line}\nin:\n{result.Out}");
     }
+
+    /// <summary>A command that is too long gets a line of its own, so that it can be copied.</summary>
+    private static bool IsOneCommand(string line) => line.Contains("weightswarm ", StringComparison.Ordinal)
+        && TextWrapper.GetMinWidth(line) == TextWrapper.GetWidth(line);
 }
