@@ -42,7 +42,7 @@ public sealed class DoctorTests
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.ReplyWith(new StatusReply { Troubles = { _unavailable, _unavailable } });
-        var result = await daemon.RunAsync("doctor");
+        var result = await CliRun.ExecuteAsync("--state", daemon.StateFolder, "doctor");
         Assert.Equal(11, result.Code);
         Assert.StartsWith("2 problems need attention.\n\n1. The donation /mnt/disk2 is away", result.Out);
         Assert.Contains($"weightswarm --state {daemon.StateFolder} donate 0", result.Out, StringComparison.Ordinal);

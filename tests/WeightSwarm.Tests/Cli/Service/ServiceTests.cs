@@ -14,6 +14,7 @@ public class ServiceTests
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(
         [
+            "stat --file-system --format=%T /",
             "stat --dereference --format=%m /",
             "getent passwd weightswarm",
             "useradd --system --user-group --no-create-home --home-dir /var/lib/weightswarm "
