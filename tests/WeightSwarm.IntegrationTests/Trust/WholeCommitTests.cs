@@ -45,7 +45,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var health = await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "health", "org/part"]);
         Assert.Contains("may be missing files", health.Output, StringComparison.Ordinal);
         var commit = $"org/part@{repository.Commit}";
-        Assert.Contains($"weightswarm add {commit}", health.Output, StringComparison.Ordinal);
+        Assert.Contains($"weightswarm --state {_swarm[0].State} add {commit}", health.Output, StringComparison.Ordinal);
 
         var added = await _swarm[0].AskAsync("add", commit, "--hub", hub.Url);
 
