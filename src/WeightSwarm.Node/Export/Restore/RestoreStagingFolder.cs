@@ -14,10 +14,13 @@ internal sealed class RestoreStagingFolder : IDisposable
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
+    private static readonly TimeSpan _hiddenFileTimeout = TimeSpan.FromSeconds(2);
+
     private readonly Entry _entry;
     private readonly string _target;
     private readonly bool _createdTarget;
     private readonly FileStream _lock;
+    private bool _isDeleted;
 
     private RestoreStagingFolder(Entry entry, string target, bool createdTarget, FileStream lockFile) =>
         (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
@@ -122,8 +125,16 @@ internal sealed class RestoreStagingFolder : IDisposable
     /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
     public void ForgetVerified() => File.Delete(PiecesPath);
 
-    /// <summary>Deletes the staging folder after its files have been moved to the target folder.</summary>
-    public void Delete() => Directory.Delete(Folder, recursive: true);
+    /// <summary>Deletes the staging folder and releases its lock.</summary>
+    public void Delete()
+    {
+        Directory.Delete(Files, recursive: true);
+        foreach (var file in Directory.GetFiles(Folder)) File.Delete(file);
+        // FUSE and NFS keep a deleted file under a hidden name until shortly after it is closed.
+        _lock.Dispose();
+        _isDeleted = true;
+        _ = SpinWait.SpinUntil(TryRemoveFolder, _hiddenFileTimeout);
+    }
 
     /// <summary>
     /// Releases the lock and removes the staging folder if empty. Also removes an empty target folder that this restore
@@ -133,7 +144,8 @@ internal sealed class RestoreStagingFolder : IDisposable
     {
         try
         {
-            if (Directory.Exists(Folder) && !File.Exists(PiecesPath) && GetAllocatedBytes() == 0) Delete();
+            if (!_isDeleted && Directory.Exists(Folder) && !File.Exists(PiecesPath) && GetAllocatedBytes() == 0)
+                Delete();
             if (_createdTarget && !Directory.EnumerateFileSystemEntries(_target).Any()) Directory.Delete(_target);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -141,5 +153,19 @@ internal sealed class RestoreStagingFolder : IDisposable
             // At worst an empty folder remains, and the restore itself reports the disk error.
         }
         _lock.Dispose();
+    }
+
+    /// <summary>Removes the folder if it is empty. It is not if the next restore has taken it over.</summary>
+    private bool TryRemoveFolder()
+    {
+        try
+        {
+            Directory.Delete(Folder);
+            return true;
+        }
+        catch (IOException)
+        {
+            return !Directory.Exists(Folder) || Directory.Exists(Files);
+        }
     }
 }
