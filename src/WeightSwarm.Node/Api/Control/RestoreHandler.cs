@@ -1,5 +1,6 @@
 using System.Collections;
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Grpc.Core;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -99,7 +100,7 @@ internal sealed class RestoreHandler(
         CheckGlobs(request.Files);
     }
 
-    private static void CheckGlobs(IReadOnlyCollection<string> globs)
+    private static void CheckGlobs(RepeatedField<string> globs)
     {
         if (globs.Count > MaxGlobs)
             throw ControlException.Usage(
