@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -187,7 +188,7 @@ internal static class AddCommand
     public static void Confirm(Session session, PreviewReply preview)
     {
         AddPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
-        session.PrintMessage(AddPreviewReport.DescribeAudience(preview.PrivateNetwork));
+        session.PrintMessage(PublishingMessages.DescribeAudience(preview.PrivateNetwork));
         if (!AskYesNo(session, "Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -17,7 +18,7 @@ internal static class ModelsToSharePrompt
             session.PrintMessage($"{row.Title} states no licence here; Hugging Face gives {row.Status.Licence}");
         foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
-        session.PrintMessage(AddPreviewReport.DescribeAudience(isPrivateNetwork));
+        session.PrintMessage(PublishingMessages.DescribeAudience(isPrivateNetwork));
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
         error.Flush();

@@ -36,13 +36,6 @@ internal static class AddPreviewReport
         }
     }
 
-    /// <summary>Describes who can fetch what is about to be published.</summary>
-    public static string DescribeAudience(bool isPrivateNetwork) =>
-        (isPrivateNetwork
-            ? "Any current or future member of this private network can fetch what you publish"
-            : "This network is public: anyone on the internet can fetch what you publish")
-        + ", and copies cannot be recalled.";
-
     /// <summary>Prefixes a problem with its path, unless the message already contains it.</summary>
     public static string FormatProblem(string path, string problem) =>
         problem.Contains(path, StringComparison.Ordinal) ? problem : $"{path}: {problem}";

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -23,49 +24,17 @@ internal static class UnshareReport
     /// <summary>Writes how much <c>unshare --now</c> would delete, and whether other nodes have copies.</summary>
     public static void WriteLoss(TextOutput text, UnshareReply preview)
     {
-        text.Line($"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders.");
-        text.Line(preview switch
-        {
-            { HasOtherCopies: false } =>
-                "This node cannot tell whether other nodes have it. If this is the last copy, the model will be lost.",
-            { OtherCopies: 0 } =>
-                $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
-                "another copy appears, the network loses the model.",
-            _ => $"When last reported, every part was on at least {Plural.Format(preview.OtherCopies, "other node")}.",
-        });
+        text.Line(UnshareMessages.DescribeDeletion(preview));
+        text.Line(UnshareMessages.DescribeOtherCopies(preview));
     }
 
     public static void Write(TextOutput text, UnshareReply reply)
     {
         text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
-        foreach (var folder in reply.Folders) text.Line($"Your files in {folder} are unchanged");
-        if (reply.Deletes) WriteDeleted(text, reply);
-        else WriteWaiting(text, reply);
+        foreach (var effect in UnshareMessages.DescribeEffects(reply)) text.Line(effect);
+        if (reply is { Deletes: false, InDonation: true })
+            text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
         text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To undo " +
             $"that: weightswarm accept {reply.Rule}");
     }
-
-    private static void WriteDeleted(TextOutput text, UnshareReply reply)
-    {
-        foreach (var folder in reply.PendingFolders)
-            text.Line($"{folder} will be deleted once its disk is available and writable: see `weightswarm status`");
-        if (reply.InDonation && reply.PendingFolders.Count == 0)
-            text.Line($"Deleted {FormatAmount(reply)} from donated folders");
-    }
-
-    private static void WriteWaiting(TextOutput text, UnshareReply reply)
-    {
-        if (reply.SlicesLeft > 0)
-            text.Line($"{Plural.Format(reply.SlicesLeft, "part")} in donated folders, " +
-                $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
-                + (reply.State is "local" or "proposed"
-                    ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
-                    : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the " +
-                        "progress"));
-        if (reply.InDonation)
-            text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
-    }
-
-    private static string FormatAmount(UnshareReply reply) => reply.SlicesDeleted == 0 ? "the unverified parts"
-        : $"{Plural.Format(reply.SlicesDeleted, "part")} ({ByteSize.FormatCompact(reply.BytesDeleted)})";
 }

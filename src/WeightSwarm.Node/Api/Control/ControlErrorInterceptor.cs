@@ -49,19 +49,22 @@ internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interce
         {
             return await handler();
         }
-        catch (ControlException e)
+        catch (Exception e) when (ToExpectedError(e) is { } error)
         {
-            throw ToRpc(e);
-        }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
-        {
-            throw ToRpc(new ControlException(ControlExit.NoSpace, "no-space", $"{e.Message}; free some space"));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
-        {
-            throw ToRpc(new ControlException(ControlExit.Failure, "failure", e.Message));
+            throw ToRpc(error);
         }
     }
+
+    /// <summary>Returns the error to report for a handler's exception; null if the exception is a bug.</summary>
+    internal static ControlException? ToExpectedError(Exception e) => e switch
+    {
+        ControlException expected => expected,
+        IOException when DiskErrorClassifier.IsNoSpace(e) =>
+            new ControlException(ControlExit.NoSpace, "no-space", $"{e.Message}; free some space"),
+        IOException or UnauthorizedAccessException or TorrentEngineException =>
+            new ControlException(ControlExit.Failure, "failure", e.Message),
+        _ => null,
+    };
 
     private static RpcException ToRpc(ControlException e) => new(
         new Status(ToStatusCode(e.Exit), e.Message),

@@ -42,6 +42,12 @@ internal sealed class UnshareHandler(
         return reply;
     }
 
+    /// <summary>Returns the rule that unsharing this model or another revision of it added; null if none.</summary>
+    public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
+        ?? consent.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
+
+    private static ModelDeclineRule CreateRule(Entry entry) => new() { Name = entry.Model, Reason = Reason };
+
     /// <summary>
     /// Adds a rule that stops this node from storing the model. Rules are normally published, which would reveal the
     /// model's name, so the rule stays private if the model is not in the catalogue.
@@ -49,7 +55,7 @@ internal sealed class UnshareHandler(
     private int AddRule(Entry entry, ModelCatalogueStatus listing)
     {
         if (listing.State != ModelCatalogueState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
-            || consent.TryDecline(new ModelDeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
+            || consent.TryDecline(CreateRule(entry)) is not { } rule)
             return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);
         return rule;

@@ -39,6 +39,15 @@ internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
             pointer.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
     }
 
+    /// <summary>Sends a file, or the requested range of it, so that a browser can resume the download.</summary>
+    internal async Task SendAsync(HttpContext context, ServedModelFile file)
+    {
+        var tag = $"\"{file.Tag}\"";
+        context.Response.ContentType = "application/octet-stream";
+        (context.Response.Headers.ETag, context.Response.Headers.AcceptRanges) = (tag, "bytes");
+        if (SelectRange(context, file.File.Bytes, tag) is { } range) await pieces.SendAsync(file, range, context);
+    }
+
     /// <summary>Sends generated content, or the requested range of it. <paramref name="tag"/> is its ETag.</summary>
     internal static async Task SendBytesAsync(HttpContext context, byte[] bytes, string tag)
     {

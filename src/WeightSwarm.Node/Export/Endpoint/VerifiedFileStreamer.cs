@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
@@ -23,10 +24,11 @@ internal sealed partial class VerifiedFileStreamer(
     private const long StallTimeoutMs = 15 * 60_000, FirstByteTimeoutMs = 25_000;
     private static readonly TimeSpan _trickleInterval = TimeSpan.FromSeconds(3);
 
-    /// <summary>Sends a range of a file. Completes when the last byte has been written.</summary>
+    /// <summary>Sends a range of a file to the response's body, or to a writer that leads to it.</summary>
     /// <exception cref="ModelEndpointException">Data is missing or corrupt, and cannot be fetched now.</exception>
-    internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context)
+    internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter? output = null)
     {
+        output ??= context.Response.BodyWriter;
         var cancellation = context.RequestAborted;
         using var read = await missing.RequestAsync(file, range, context);
         using var source = new VerifiedPieceReader(file, read.LastPiece);
@@ -40,7 +42,7 @@ internal sealed partial class VerifiedFileStreamer(
             var ready = FindReadyEnd(file, Math.Clamp(file.GetPieceOffset(nextOnDisk), offset, end), end);
             var sendLimit = ready == end ? end : ready - ReserveBytes;
             var before = offset;
-            if (offset < sendLimit) offset = await CopyAsync(file, source, offset, sendLimit, context);
+            if (offset < sendLimit) offset = await CopyAsync(file, source, offset, sendLimit, output, cancellation);
             if (offset > before) lastProgress = clock.Now;
             if (offset > before || offset == end) continue;
             // The engine may not have written all received pieces to the file yet.
@@ -65,7 +67,8 @@ internal sealed partial class VerifiedFileStreamer(
                         "have finished, or donate more with `weightswarm donate SIZE`"
                     : $"{file.File.Path} is being fetched, but no data has arrived yet");
             var hasArrived = await missing.WaitForPieceAsync(read, awaited, _trickleInterval, cancellation);
-            if (!hasArrived && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
+            if (!hasArrived && offset < ready)
+                offset = await CopyAsync(file, source, offset, offset + 1, output, cancellation);
         }
     }
 
@@ -93,9 +96,9 @@ internal sealed partial class VerifiedFileStreamer(
     /// Sends bytes until <paramref name="end"/> or the first piece that fails verification; returns the offset reached.
     /// </summary>
     private async Task<long> CopyAsync(
-        ServedModelFile file, VerifiedPieceReader source, long offset, long end, HttpContext context)
+        ServedModelFile file, VerifiedPieceReader source, long offset, long end, PipeWriter output,
+        CancellationToken cancellation)
     {
-        var output = context.Response.BodyWriter;
         while (offset < end && table.FindShared(file.Content.Entry) is { } replica)
         {
             var piece = file.GetPieceAt(offset);
@@ -106,7 +109,7 @@ internal sealed partial class VerifiedFileStreamer(
             rest.Span[..sent].CopyTo(output.GetSpan(sent));
             output.Advance(sent);
             offset += sent;
-            if ((await output.FlushAsync(context.RequestAborted)).IsCompleted) return end;
+            if ((await output.FlushAsync(cancellation)).IsCompleted) return end;
         }
         return offset;
     }

@@ -26,6 +26,9 @@ internal sealed class UnsharedModelStore
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
+    /// <summary>Returns the number of the rule against hosting a model; null if the model is shared.</summary>
+    internal int? GetRule(Hash256 model) => _database.Read(session => (int?)session.GetMeta(Prefix + model));
+
     /// <summary>Durably marks a model as no longer shared, while the given rule against hosting it exists.</summary>
     public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
 
