@@ -2,6 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard;
+using WeightSwarm.Node.Api.Dashboard.Adding;
+using WeightSwarm.Node.Api.Dashboard.Donating;
+using WeightSwarm.Node.Api.Dashboard.Limits;
+using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -231,6 +235,20 @@ internal static class DaemonServices
         .AddSingleton<IHttpRouteProvider, DashboardActions>()
         .AddSingleton<GitCommitCheckCache>()
         .AddSingleton<IHttpRouteProvider, ModelPage>()
+        .AddSingleton<IHttpRouteProvider, ModelDownloadEndpoint>()
+        .AddSingleton<ModelActions>()
+        .AddSingleton<IHttpRouteProvider, CataloguePage>()
+        .AddSingleton<DownloadTimeEstimator>()
+        .AddSingleton<AddModelActions>()
+        .AddSingleton<AddModelPage>()
+        .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<AddModelPage>())
+        .AddSingleton<PermittedFolderFinder>()
+        .AddSingleton<DonationActions>()
+        .AddSingleton<DonatePage>()
+        .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<DonatePage>())
+        .AddSingleton<LimitActions>()
+        .AddSingleton<LimitsPage>()
+        .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<LimitsPage>())
         .AddSingleton<MetricsCollector>()
         .AddSingleton<ReadinessCheck>()
         .AddSingleton<DashboardRoutes>()

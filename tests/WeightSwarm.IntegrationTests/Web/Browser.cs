@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Microsoft.Playwright;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
@@ -34,6 +36,21 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>Opens a tab with its own cookies; paths are relative to the given address.</summary>
     public async Task<Tab> OpenAsync(Uri address, DisplayProfile display) =>
         await Tab.OpenAsync(_browser, address, display);
+
+    /// <summary>Follows the link in the output of <c>open</c>, and returns a tab with the owner's overview.</summary>
+    public async Task<Tab> SignInAsync(JsonElement opened, DisplayProfile display)
+    {
+        var link = new Uri(opened.GetProperty("address").GetString()!);
+        var tab = await OpenAsync(new Uri(link, "/"), display);
+        await tab.NavigateAsync(link.PathAndQuery);
+        // The link redirects to the overview, possibly before a wait for that event could start, so poll.
+        await Eventually.True(
+            () => new Uri(tab.Page.Url).Query.Length == 0, TimeSpan.FromSeconds(30), () => tab.Page.Url);
+        await Eventually.True(
+            () => tab.Page.EvaluateAsync<bool>("document.readyState === 'complete'"), TimeSpan.FromSeconds(30),
+            () => "the overview is still loading");
+        return tab;
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

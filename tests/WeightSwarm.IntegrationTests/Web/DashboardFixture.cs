@@ -85,18 +85,9 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
     /// <summary>Opens a dashboard page. An empty path opens the owner's login link.</summary>
     internal async Task<Tab> OpenAsync(string path, DisplayProfile display)
     {
-        var isLogin = path.Length == 0;
-        if (isLogin)
-            path = new Uri((await Node.AskAsync("open")).GetProperty("address").GetString()!).PathAndQuery;
+        if (path.Length == 0) return await _browser!.SignInAsync(await Node.AskAsync("open"), display);
         var tab = await _browser!.OpenAsync(new Uri($"http://127.0.0.1:{Node.HttpPort}"), display);
         await tab.NavigateAsync(path);
-        if (!isLogin) return tab;
-        // The login link redirects to the overview, possibly before a wait for that event could start, so poll.
-        await Eventually.True(
-            () => new Uri(tab.Page.Url).Query.Length == 0, TimeSpan.FromSeconds(30), () => tab.Page.Url);
-        await Eventually.True(
-            () => tab.Page.EvaluateAsync<bool>("document.readyState === 'complete'"), TimeSpan.FromSeconds(30),
-            () => "the overview is still loading");
         return tab;
     }
 

@@ -51,7 +51,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         await tab.Page.Locator(".restore .copy").ClickAsync();
         Assert.Equal($"weightswarm restore {DashboardFixture.LastCopy} FOLDER", await tab.ReadClipboardAsync());
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "All models" }).ClickAsync();
-        await Assertions.Expect(tab.Page).ToHaveURLAsync("/");
+        await Assertions.Expect(tab.Page).ToHaveURLAsync("/models");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         var page = tab.Page;
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
-            ["Change", "Create an invite", "Invite someone", "Pause for an hour", "Run a test restore",
+            ["Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour", "Run a test restore",
                 "Take it all back"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
@@ -124,7 +124,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
     }
 
     /// <summary>Checks the manual's screenshots. Set WEIGHTSWARM_PICTURES to regenerate them.</summary>
-    [Theory, InlineData("overview", "/"), InlineData("model", $"/models/{DashboardFixture.UnderReplicated}")]
+    [Theory, InlineData("overview", OwnerView), InlineData("model", $"/models/{DashboardFixture.UnderReplicated}")]
     public async Task ManualScreenshot_Exists(string picture, string view)
     {
         var path = RepositoryFiles.Absolute($"docs/images/{picture}.png");

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
@@ -74,6 +75,38 @@ internal sealed class Tab : IAsyncDisposable
         ];
         var size = Page.ViewportSize!;
         Assert.True(faults.Length == 0, $"{Page.Url} at {size.Width} pixels:\n{string.Join('\n', faults)}");
+    }
+
+    /// <summary>Clicks the button or link with exactly this name.</summary>
+    public Task PressAsync(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true })
+        .Or(Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true })).First.ClickAsync();
+
+    /// <summary>Waits until the page's content includes a text.</summary>
+    public Task ExpectAsync(string text) => Assertions.Expect(Page.Locator("main")).ToContainTextAsync(text);
+
+    /// <summary>
+    /// Asserts that the page has no faults at phone and desktop width. If WEIGHTSWARM_SCREENSHOTS names a folder, saves
+    /// both views there for review.
+    /// </summary>
+    public async Task CheckLayoutAsync(string name)
+    {
+        await Page.WaitForLoadStateAsync();
+        foreach (var width in new[] { DisplayProfile.Phone.Width, DisplayProfile.Desktop.Width })
+        {
+            await Page.SetViewportSizeAsync(width, 800);
+            if (Environment.GetEnvironmentVariable("WEIGHTSWARM_SCREENSHOTS") is { Length: > 0 } folder)
+                await Page.ScreenshotAsync(new() { Path = $"{folder}/{name}-{width}.png", FullPage = true });
+            await AssertNoFaultsAsync();
+        }
+    }
+
+    /// <summary>Waits for an error page with a text, and forgets the console's report of its HTTP status.</summary>
+    public async Task ExpectRefusalAsync(string text)
+    {
+        await ExpectAsync(text);
+        await Eventually.True(() => !_errors.IsEmpty, TimeSpan.FromSeconds(30), () => "the status was not an error");
+        Assert.True(_errors.TryDequeue(out var error));
+        Assert.Contains("responded with a status of 4", error, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the clipboard's text.</summary>

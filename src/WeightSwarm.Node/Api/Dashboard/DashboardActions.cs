@@ -1,70 +1,83 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Adding;
+using WeightSwarm.Node.Api.Dashboard.Donating;
+using WeightSwarm.Node.Api.Dashboard.Limits;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.</summary>
+/// <summary>
+/// Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.
+/// <see cref="DashboardChangeGuard"/> has authorised each request.
+/// </summary>
 internal sealed class DashboardActions(
-    DashboardAuthenticator pass, PauseHandler pausing, DonatedSpaceHandler donations, NetworkCommandHandler network,
-    TestRestoreRunner trial) : IHttpRouteProvider
+    PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner trial,
+    AddModelActions adding, AddModelPage addPage, DonationActions donations, DonatePage donatePage,
+    LimitActions limits, LimitsPage limitsPage, ModelActions models, SingleCopyAcknowledgement singleCopy)
+    : IHttpRouteProvider
 {
-    private const int MaxFormBytes = 16 * 1024;
+    private delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);
 
     public void Map(WebApplication app)
     {
-        MapAction(app, "pause", (form, stop) =>
-            pausing.PauseAsync(new PauseRequest { Seconds = ParseNumber(form, "seconds") }, stop));
-        MapAction(app, "resume", (_, stop) => pausing.ResumeAsync(stop));
-        MapAction(app, "donate", (form, stop) => donations.DonateAsync(
-            new DonateRequest { Bytes = ParseSize(form, "size"), Path = form["path"].ToString().Trim() }, stop));
-        MapAction(app, "take-back", (form, stop) =>
-            donations.DonateAsync(new DonateRequest { Path = form["path"].ToString() }, stop));
-        MapAction(app, "join", (form, stop) =>
-            network.JoinNetworkAsync(new JoinNetworkRequest { Invite = form["invite"].ToString() }, stop));
-        MapAction(app, "create", (form, stop) =>
-            network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"].ToString().Trim() }, stop));
-        MapAction(app, "try-restore", (_, _) => trial.StartAsync());
-        app.MapPost("/do/invite", context => DashboardPageSender.SendAsync(context, async cancellation =>
-        {
-            Authorize(context.Request);
-            return RenderInvitePage(await network.InviteAsync(new InviteRequest(), cancellation));
-        }));
+        var owner = DashboardActionControls.Owner;
+        MapChange(app, "pause", (form, stop) => pausing.PauseAsync(
+            new PauseRequest { Seconds = ulong.TryParse(form["seconds"], out var seconds) ? seconds : 0 }, stop));
+        MapChange(app, "resume", (_, stop) => pausing.ResumeAsync(stop));
+        MapChange(app, "join", (form, stop) =>
+            network.JoinNetworkAsync(new JoinNetworkRequest { Invite = form["invite"] }, stop));
+        MapChange(app, "create", (form, stop) =>
+            network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"] }, stop));
+        MapChange(app, "single-copy", (_, stop) => singleCopy.AcknowledgeAsync(stop));
+        MapChange(app, "try-restore", (_, _) => trial.StartAsync());
+        MapAction(app, "invite", async (_, stop) =>
+            DashboardActionResult.Show(RenderInvitePage(await network.InviteAsync(new InviteRequest(), stop))));
+
+        MapAction(app, "look-up", adding.LookUpAsync, (form, _) => addPage.ReadAsync(owner, form));
+        MapAction(app, "add", adding.AddAsync, (form, _) => addPage.ReadAsync(owner, form));
+        MapAction(app, "cancel", (form, _) => adding.CancelAsync(form));
+        MapAction(app, "donate", donations.DonateAsync, (form, _) => donatePage.ReadAsync(owner, form));
+        MapAction(app, "take-back", donations.TakeBackAsync);
+        MapAction(app, "limits", limits.SetAsync, (form, stop) => limitsPage.ReadAsync(owner, form, stop));
+        MapAction(app, "schedule", limits.ScheduleAsync, (form, stop) => limitsPage.ReadAsync(owner, form, stop));
+        MapAction(app, "unschedule", limits.UnscheduleAsync);
+        MapAction(app, "pin", models.PinAsync);
+        MapAction(app, "unpin", models.UnpinAsync);
+        MapAction(app, "review-removal", models.ReviewRemovalAsync);
+        MapAction(app, "remove", models.RemoveAsync);
+        MapAction(app, "allow", models.AllowAsync);
     }
 
-    private void MapAction(WebApplication app, string name, Func<IFormCollection, CancellationToken, Task> work) =>
+    /// <summary>Maps an action that leads back to the overview.</summary>
+    private static void MapChange(WebApplication app, string name, Func<FormValues, CancellationToken, Task> work) =>
+        MapAction(app, name, async (form, cancellation) =>
+        {
+            await work(form, cancellation);
+            return DashboardActionResult.Overview;
+        });
+
+    /// <summary>Maps an action. After an error, <paramref name="retry"/> shows the form as it was filled in.</summary>
+    private static void MapAction(
+        WebApplication app, string name, FormHandler<DashboardActionResult> work,
+        FormHandler<DashboardPage>? retry = null) =>
         app.MapPost($"/do/{name}", context => DashboardPageSender.ChangeAsync(context, async cancellation =>
         {
-            Authorize(context.Request);
-            await work(await context.Request.ReadFormAsync(cancellation), cancellation);
+            var form = new FormValues(await context.Request.ReadFormAsync(cancellation));
+            try
+            {
+                return await work(form, cancellation);
+            }
+            catch (Exception e) when (ControlErrorInterceptor.ToExpectedError(e) is { } error)
+            {
+                return DashboardActionResult.Show(retry is null ? DashboardPage.FromError(error, isOwner: true)
+                    : await retry(form, cancellation) with { Problem = error });
+            }
         }));
-
-    /// <summary>Rejects requests that are cross-origin or not signed in.</summary>
-    private void Authorize(HttpRequest request)
-    {
-        var own = $"{request.Scheme}://{request.Host}";
-        if (request.Headers.Origin != own || !request.HasFormContentType
-            || request.ContentLength is not <= MaxFormBytes)
-            throw new ControlException(ControlExit.Refused, "not-this-page",
-                "changes can be made only with the buttons on this dashboard");
-        if (!pass.IsOwner(request))
-            throw new ControlException(ControlExit.Refused, "not-let-in",
-                "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in");
-    }
-
-    private static ulong ParseNumber(IFormCollection form, string name) =>
-        ulong.TryParse(form[name], out var number) ? number : 0;
-
-    private static ulong ParseSize(IFormCollection form, string name)
-    {
-        var text = form[name].ToString().Trim();
-        if (ByteSize.TryParseUnsigned(text, out var bytes) && bytes > 0) return bytes;
-        throw ControlException.Usage("bad-size", $"'{text}' is not a valid size: use a value such as 500 GB or 1.5 TB");
-    }
 
     private static DashboardPage RenderInvitePage(InviteReply reply) => new("Invite", Html.Of($"""
         <section class="answer well"><h1>Your invite</h1>

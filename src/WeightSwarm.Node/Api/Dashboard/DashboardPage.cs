@@ -8,11 +8,32 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// <param name="Main">Sections with headings; the first contains the page's h1.</param>
 internal sealed record DashboardPage(string Title, Html Main)
 {
+    /// <summary>The time between automatic updates; 0 for none.</summary>
+    public int RefreshSeconds { get; init; } = 5;
+
+    /// <summary>An error, shown above the content if there is any. It determines the HTTP status.</summary>
+    public ControlException? Problem { get; init; }
+
     /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
 
     /// <summary>Whether the user has a remote session, which a button ends.</summary>
     public bool CanSignOut { get; init; }
+
+    public static DashboardPage FromError(ControlException error, bool isOwner) =>
+        new("Error", Html.None) { Problem = error, IsOwner = isOwner };
+
+    /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
+    private static string ToSentence(string message) =>
+        message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
+
+    private Html RenderProblem(Html message) => !Main.IsEmpty
+        ? Html.Of($"""<p class="problem" role="alert">{message}</p>{Main}""")
+        : Html.Of($"""
+            <section class="answer care"><h1>That did not work.</h1>
+            <p class="lead">{message}</p>
+            <p><a href="/">Back to the overview</a></p></section>
+            """);
 
     public Html Render() => Html.Of($"""
         <!doctype html>
@@ -31,11 +52,13 @@ internal sealed record DashboardPage(string Title, Html Main)
         <header class="top">
         <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm</a>
+        <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
+        <a href="/add">Add a model</a></nav>
         {RenderAccess()}
         </header>
-        <p class="silence" role="status" hidden>The node is not responding. This page may be out of date.</p>
-        <main id="main" tabindex="-1">
-        {Main}
+        <p class="silence" role="status" hidden></p>
+        <main id="main" tabindex="-1" data-refresh="{(Problem is null ? RefreshSeconds : 0)}">
+        {(Problem is null ? Main : RenderProblem(ShellCommandMarkup.Inline(ToSentence(Problem.Message))))}
         </main>
         <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.</p></footer>
         </body>

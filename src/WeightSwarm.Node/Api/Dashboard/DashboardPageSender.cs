@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -18,7 +17,7 @@ internal static class DashboardPageSender
     {
         try
         {
-            await SendAsync(context, StatusCodes.Status200OK, await page(context.RequestAborted));
+            await SendAsync(context, await page(context.RequestAborted));
         }
         catch (ControlException e)
         {
@@ -26,15 +25,20 @@ internal static class DashboardPageSender
         }
     }
 
-    /// <summary>Runs a dashboard action and redirects to the overview page, or sends an error page.</summary>
-    public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task> work)
+    /// <summary>Runs a dashboard action and sends its page or redirect, or an error page.</summary>
+    public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task<DashboardActionResult>> work)
     {
         try
         {
-            await work(context.RequestAborted);
+            var result = await work(context.RequestAborted);
+            if (result.Page is { } page)
+            {
+                await SendAsync(context, page with { IsOwner = true });
+                return;
+            }
             SetSecurityHeaders(context.Response);
             context.Response.StatusCode = StatusCodes.Status303SeeOther;
-            context.Response.Headers.Location = $"{context.Request.PathBase}/";
+            context.Response.Headers.Location = $"{context.Request.PathBase}{result.Location}";
         }
         catch (ControlException e)
         {
@@ -70,22 +74,19 @@ internal static class DashboardPageSender
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
     }
 
-    private static Task SendErrorAsync(HttpContext context, ControlException reason) => SendAsync(
+    /// <summary>Sends a page with the HTTP status of its problem, if it has one.</summary>
+    public static Task SendAsync(HttpContext context, DashboardPage page) => SendAsync(
         context,
-        reason.Exit switch
+        page.Problem?.Exit switch
         {
+            null => StatusCodes.Status200OK,
             ControlExit.NotFound => StatusCodes.Status404NotFound,
             ControlExit.Usage => StatusCodes.Status400BadRequest,
             ControlExit.Refused => StatusCodes.Status403Forbidden,
             _ => StatusCodes.Status409Conflict,
         },
-        new DashboardPage("Error", Html.Of($"""
-            <section class="answer care"><h1>That did not work.</h1>
-            <p class="lead">{ShellCommandMarkup.Inline(ToSentence(reason.Message))}</p>
-            <p><a href="/">Back to the overview</a></p></section>
-            """)));
+        page);
 
-    /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
-    private static string ToSentence(string message) =>
-        message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
+    private static Task SendErrorAsync(HttpContext context, ControlException reason) =>
+        SendAsync(context, DashboardPage.FromError(reason, isOwner: false));
 }

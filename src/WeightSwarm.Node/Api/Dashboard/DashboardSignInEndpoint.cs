@@ -26,13 +26,16 @@ internal sealed class DashboardSignInEndpoint(DashboardAuthenticator pass) : IHt
                 <section class="answer care"><h1>This link is no longer valid.</h1>
                 <p class="lead">A link works once, for ten minutes. {ShellCommandMarkup.Inline("`weightswarm open`")}
                 creates a new one. You can <a href="/">view the dashboard read-only</a> without it.</p></section>
-                """)));
+                """))
+                { RefreshSeconds = 0 });
         // An HTTP redirect would count as part of the referring site's navigation, and omit the cookie.
         context.Response.Headers["Refresh"] = $"0; url={scope}/";
         return DashboardPageSender.SendAsync(
             context, StatusCodes.Status200OK, new DashboardPage("Signed in", Html.Of($"""
             <section class="answer well"><h1>Signed in</h1>
             <p class="lead"><a href="{scope}/">Go to the overview</a></p></section>
-            """)));
+            """))
+            // A refresh would use the key a second time.
+            { RefreshSeconds = 0 });
     }
 }

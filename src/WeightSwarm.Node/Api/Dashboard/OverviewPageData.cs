@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Dashboard.Adding;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
@@ -8,6 +9,8 @@ internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, Da
 {
     /// <summary>The total amount that this node has uploaded to peers.</summary>
     public UploadTotal Given { get; init; } = new(0, 0);
+
+    public IReadOnlyList<TimedJob> Jobs { get; init; } = [];
 
     public bool IsTestRestoreRunning { get; init; }
 }

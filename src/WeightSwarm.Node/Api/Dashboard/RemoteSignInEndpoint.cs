@@ -77,7 +77,7 @@ internal sealed partial class RemoteSignInEndpoint(
     private Task SignOutAsync(HttpContext context) => DashboardPageSender.ChangeAsync(context, _ =>
     {
         sessions.End(context);
-        return Task.CompletedTask;
+        return Task.FromResult(DashboardActionResult.Overview);
     });
 
     private async Task<bool> MatchesAsync(PasswordHash password, string attempt, CancellationToken cancellation)

@@ -279,6 +279,15 @@ public static class SettingTable
         Example = "https://huggingface.co",
     };
 
+    /// <summary>The only hub from which the dashboard adds models.</summary>
+    public static Setting DashboardHub { get; } = new(
+        "dashboard.hub", SettingValueType.ServerUrl, "https://huggingface.co",
+        "Hugging Face server or mirror from which the dashboard adds models")
+    {
+        Variable = "WEIGHTSWARM_DASHBOARD_HUB",
+        IsLive = true,
+    };
+
     /// <summary>The recipients of problem notifications.</summary>
     public static Setting NotifyTo { get; } = new(
         "notify.to", SettingValueType.Receiver, "",
@@ -335,7 +344,7 @@ public static class SettingTable
     [
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
         HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
-        DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile,
+        DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile, DashboardHub,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,

@@ -7,6 +7,9 @@ namespace WeightSwarm.Node.Api.Dashboard.Markup;
 /// <param name="IsOwner">Whether the user is signed in.</param>
 internal readonly record struct DashboardActionControls(bool IsOwner)
 {
+    /// <summary>The controls on a page that answers a form, which only a signed-in user can submit.</summary>
+    public static DashboardActionControls Owner => new(IsOwner: true);
+
     /// <summary>Renders a button. <paramref name="action"/> is the last segment of the form's URL.</summary>
     public Html Button(string action, string label, string command) => Form(action, label, command, Html.None);
 
@@ -25,4 +28,14 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
         <label>{label}<input name="{name}" value="{value}" placeholder="{example}" autocomplete="off"
             spellcheck="false" required></label>
         """);
+
+    /// <summary>Renders a text field that may be left empty.</summary>
+    public static Html OptionalField(string name, string label, string value, string example) => Html.Of($"""
+        <label>{label}<input name="{name}" value="{value}" placeholder="{example}" autocomplete="off"
+            spellcheck="false"></label>
+        """);
+
+    /// <summary>Renders a link to the page with a form, or the equivalent command.</summary>
+    public Html Link(string path, string label, string command) => !IsOwner ? ShellCommandMarkup.Line(command)
+        : Html.Of($"""<p class="go"><a class="button" href="{path}">{label}</a></p>""");
 }

@@ -12,15 +12,16 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
-    NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
+    UnshareHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock)
+    : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
-        context, async cancellation => await ReadAsync($"{context.Request.RouteValues["model"]}", cancellation) with
-        {
-            IsOwner = pass.IsOwner(context.Request),
-        }));
+        context, async cancellation => await ReadAsync(
+            $"{context.Request.RouteValues["model"]}", new DashboardActionControls(pass.IsOwner(context.Request)),
+            cancellation)));
 
-    private async Task<DashboardPage> ReadAsync(string model, CancellationToken cancellation)
+    private async Task<DashboardPage> ReadAsync(
+        string model, DashboardActionControls change, CancellationToken cancellation)
     {
         var swarm = await inbox.GetSnapshotAsync(cancellation);
         var found = ModelLookup.Find(swarm, model);
@@ -38,15 +39,17 @@ internal sealed class ModelPage(
             {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {RestoreInstructionsSection.Render(show, handle)}
+            {LocalCopySection.Render(show.Model, handle, unsharing.FindRule(found.Entry), change)}
+            {RestoreInstructionsSection.Render(show, handle, change)}
+            {ModelFilesSection.Render(show, change)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
-            {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             {ModelRequirementsSection.Render(show)}
-            {ModelFilesSection.Render(show)}
+            {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             </div>
-            """));
+            """))
+        { IsOwner = change.IsOwner };
     }
 }

@@ -15,7 +15,7 @@ internal static class ModelStatusHeadline
         var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
         return Html.Of($"""
             <section class="answer model-answer {GetCssClass(health?.Risk)}" aria-labelledby="answer">
-            <p class="small"><a href="/">All models</a></p>
+            <p class="small"><a href="/models">All models</a></p>
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
             {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>

@@ -14,22 +14,24 @@ internal static class DonatedSpaceSection
         {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, change)) : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
-            {change.Form(
-                "donate", "Donate", "weightswarm donate 500GB",
-                DashboardActionControls.Field("size", "Size", "", "500 GB"))}
             """))}
+        {change.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space", "weightswarm donate 500GB")}
         </section>
+        """);
+
+    public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""
+        <svg class="bar" width="100%" height="10" aria-hidden="true"><rect width="100%" height="10" rx="5"/><rect
+            class="full" width="{(quotaBytes == 0 ? 100 : Math.Min(100, 100.0 * usedBytes / quotaBytes))}%" height="10"
+            rx="5"/></svg>
         """);
 
     private static Html Render(DonationInfo donation, DashboardActionControls change)
     {
         var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
-        var percent = quota == 0 ? 100 : Math.Min(100, 100.0 * used / quota);
         return Html.Of($"""
             <div class="disk" data-key="{donation.Path}">
             <p class="figure">{ByteSize.Format(quota)} <span>donated, {ByteSize.Format(used)} used</span></p>
-            <svg class="bar" width="100%" height="10" aria-hidden="true"><rect width="100%" height="10" rx="5"/><rect
-                class="full" width="{percent}%" height="10" rx="5"/></svg>
+            {RenderBar(used, quota)}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
             {(donation.State == "returning" ? Html.None : RenderActions(donation, change))}

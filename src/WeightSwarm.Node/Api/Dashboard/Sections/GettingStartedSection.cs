@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
@@ -21,18 +22,19 @@ internal static class GettingStartedSection
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can take it back at any time.</p>
         {(donations.Count == 0
-            ? change.Form(
-                "donate", "Donate", "weightswarm donate 500GB",
-                DashboardActionControls.Field("size", "Size", "", "500 GB"))
+            ? change.Link("/donate", "Donate space", "weightswarm donate 500GB")
             : Html.Of($"""
                 <p class="done">You are donating {ByteSize.Format((ulong)donations.Sum(d => (long)d.QuotaBytes))}.</p>
                 """))}
         </li>
         <li class="card"><h2>3. Add a model</h2>
         <p>Any openly released model, from Hugging Face or from a local folder.</p>
-        {ShellCommandMarkup.Line("weightswarm add ORG/MODEL")}
+        {(change.IsOwner ? Html.Of($"<p class=\"small\">The form appears here once the node has a network.</p>")
+            : ShellCommandMarkup.Line("weightswarm add ORG/MODEL"))}
         </li>
         </ol>
+        <p class="more">In a terminal, {ShellCommandMarkup.Inline(
+            $"`{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm setup`")} takes you through steps 1 and 2.</p>
         </section>
         """);
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the overview's headline: whether anything needs the owner's attention.</summary>
 internal static class OverviewHeadlineSection
 {
-    private const string Note = "note", Danger = "danger";
+    private const string Note = "note", Danger = "danger", Acknowledge = "weightswarm acknowledge single-copy";
 
     /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
     public static string GetTitle(StatusReply node) => (node.Network, GetActionItems(node).Count) switch
@@ -19,7 +19,8 @@ internal static class OverviewHeadlineSection
         var (_, count) => $"{count} problems need attention",
     };
 
-    public static Html Render(StatusReply node, HealthReply models, DashboardActionControls change, DateTimeOffset now)
+    public static Html Render(
+        StatusReply node, IEnumerable<ModelRow> held, DashboardActionControls change, DateTimeOffset now)
     {
         var needs = GetActionItems(node);
         var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).ToList();
@@ -37,7 +38,7 @@ internal static class OverviewHeadlineSection
                 <ul class="troubles">{Html.Each(notes, note => Render([note], change, now))}</ul></details>
                 """))}
             </div>
-            {(node.Network is null ? Html.None : HeldModelsDiagram.Render(GetHeldModelRisks(node, models)))}
+            {(node.Network is null ? Html.None : HeldModelsDiagram.Render([.. held.Select(row => row.Risk)]))}
             </section>
             """);
     }
@@ -65,13 +66,6 @@ internal static class OverviewHeadlineSection
             .TrimEnd();
     }
 
-    private static List<string> GetHeldModelRisks(StatusReply node, HealthReply models)
-    {
-        var held = node.Reads.Select(read => read.InfoHashV2).ToHashSet();
-        return [.. models.Models.Where(model => held.Contains(model.InfoHashV2)).Select(StoredModelsSection.GetRisk)
-            .OrderBy(StoredModelsSection.GetRiskOrder)];
-    }
-
     private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls change, DateTimeOffset now)
     {
         var first = need[0];
@@ -81,6 +75,8 @@ internal static class OverviewHeadlineSection
             <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
             <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
             {(change.IsOwner ? RenderButton(first, change) : Html.None)}
+            {(change.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
+                ? change.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
             <p class="since">{since}</p>
             </li>
             """);

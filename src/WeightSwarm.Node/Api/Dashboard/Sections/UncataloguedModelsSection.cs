@@ -1,4 +1,3 @@
-using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.V1;
 
@@ -7,23 +6,16 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the models on this node that are not in the catalogue.</summary>
 internal static class UncataloguedModelsSection
 {
-    private const int MaxShown = 100;
+    private const int MaxShown = 5;
 
-    public static Html Render(IReadOnlyCollection<ModelInfo> models) => models.Count == 0 ? Html.None : Html.Of($"""
+    public static Html Render(IReadOnlyList<ModelInfo> models, DashboardActionControls change, DateTimeOffset now) =>
+        models.Count == 0 ? Html.None : Html.Of($"""
         <section class="models" aria-labelledby="unlisted">
         <h2 id="unlisted">On this node, but not in the catalogue</h2>
-        <ul>{Html.Each(models.Take(MaxShown), RenderModel)}</ul>
+        {ModelList.Render([.. models.Take(MaxShown).Select(model => new ModelRow(model, null, null))], change, now)}
         {(models.Count <= MaxShown ? Html.None : Html.Of($"""
-            <p>And {models.Count - MaxShown} more: {ShellCommandMarkup.Inline("`weightswarm ls`")}</p>
+            <p class="more"><a href="/models?show=here">{models.Count - MaxShown} more, among this node's models</a></p>
             """))}
         </section>
-        """);
-
-    private static Html RenderModel(ModelInfo model) => Html.Of($"""
-        <li class="model" data-key="{model.InfoHashV2}"><div class="name"><bdi>{model.Name}</bdi>
-        <p class="small">{ByteSize.Format(model.BytesHeld)} here;
-        {ShellCommandMarkup.Inline(UncataloguedModelMessages.Explain(model))}</p>
-        <p class="small">{ShellCommandMarkup.Inline(UncataloguedModelMessages.FormatWarning(model))}</p>
-        </div></li>
         """);
 }

@@ -1,0 +1,97 @@
+using Grpc.Core;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Listing;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Adding;
+
+/// <summary>Looks up a model, adds it and cancels its download, as <c>add</c> and <c>jobs cancel</c> do.</summary>
+internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettings settings, TimeProvider time)
+{
+    // A hub's rate limit lasts minutes, and reverse proxies give up on a request after one.
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
+
+    private Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
+
+    public async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
+        DashboardActionResult.Show(AddModelPreviewPage.Render(await PreviewAsync(form, cancellation), form));
+
+    /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
+    public async Task<DashboardActionResult> AddAsync(FormValues form, CancellationToken cancellation)
+    {
+        var preview = await PreviewAsync(form, cancellation);
+        if (form["terms"] != AddModelPreviewPage.GetTerms(preview))
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(preview, form) with
+            {
+                Problem = new ControlException(
+                    ControlExit.Failure, "changed",
+                    "the model or the network has changed since you looked it up, so nothing was added: check again"),
+            });
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var events = new FirstEventWriter();
+        var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
+        await await Task.WhenAny(adding, events.First);
+        // The job belongs to the daemon, and continues without the call.
+        await call.CancelAsync();
+        await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return DashboardActionResult.Redirect((await events.First).Result is { } existing
+            ? new CatalogueQuery(existing.Model.Name).ToUrl() : AddModelPage.Path);
+    }
+
+    public async Task<DashboardActionResult> CancelAsync(FormValues form)
+    {
+        // Job numbers are reused, and the page may be old.
+        if ((await downloads.ListAsync()).Jobs.Any(
+            job => job.State != "done" && $"{job.Number}" == form["job"] && job.Model == form["model"]))
+        {
+            await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
+            return DashboardActionResult.Redirect(AddModelPage.Path);
+        }
+        throw new ControlException(
+            ControlExit.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
+    }
+
+    private async Task<PreviewReply> PreviewAsync(FormValues form, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(_lookupTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        var command = $"`weightswarm add {ShellQuoting.Quote(form["model"])}`";
+        try
+        {
+            return await downloads.PreviewAsync(AddModelForm.ToRequest(form, Hub), either.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            throw new ControlException(
+                ControlExit.Incomplete, "timeout",
+                $"{Hub.Host} is not responding, or its rate limit is reached: try again in a few minutes");
+        }
+        catch (ControlException e) when (e.Code == "gated")
+        {
+            throw new ControlException(
+                e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
+        }
+    }
+
+    private sealed class FirstEventWriter : IServerStreamWriter<AddEvent>
+    {
+        private readonly TaskCompletionSource<AddEvent> _first =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<AddEvent> First => _first.Task;
+
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(AddEvent message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(AddEvent message, CancellationToken cancellationToken)
+        {
+            _first.TrySetResult(message);
+            return Task.CompletedTask;
+        }
+    }
+}

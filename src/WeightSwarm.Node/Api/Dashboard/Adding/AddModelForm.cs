@@ -1,0 +1,49 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Adding;
+
+/// <summary>The form that names a model to add.</summary>
+internal static class AddModelForm
+{
+    private static readonly string[] _fields = ["model", "files", "licence"];
+    private static readonly string[] _publicPages =
+        ["https://huggingface.co/", "https://www.huggingface.co/", "https://hf.co/", "hf://"];
+
+    public static Html Render(DashboardActionControls change, FormValues typed) => change.Form(
+        "look-up", "Look up", "weightswarm add ORG/MODEL", Html.Of($"""
+        {DashboardActionControls.Field("model", "Name on Hugging Face", typed["model"], "ORG/MODEL")}
+        <details id="add-options"{(typed.Has("model") ? Html.Of($" open") : Html.None)}><summary>Options</summary>
+        {DashboardActionControls.OptionalField(
+            "files", "Only these files, separated by commas", typed["files"], "*.safetensors, *.json")}
+        {DashboardActionControls.OptionalField(
+            "licence", "Licence, if the model names none", typed["licence"], "Apache-2.0")}
+        </details>
+        """));
+
+    /// <summary>Renders the submitted values as hidden fields, for the form that confirms them.</summary>
+    public static Html RenderHidden(FormValues typed) =>
+        Html.Each(_fields, name => DashboardActionControls.Hidden(name, typed[name]));
+
+    /// <summary>Builds a request for the given hub. Nothing in the form can select another server or a path.</summary>
+    /// <exception cref="ControlException">The text is neither a model's name nor its page on Hugging Face.</exception>
+    public static AddRequest ToRequest(FormValues typed, Uri hub)
+    {
+        var model = typed["model"];
+        if (model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
+                .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase))
+            || !HuggingFaceReferenceDetector.IsModelReference(model))
+            throw ControlException.Usage(
+                "bad-name",
+                $"'{UrlPasswords.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste the address " +
+                "of its page. Folders, torrents and other servers can be added only with `weightswarm add`");
+        var files = typed["files"].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return new AddRequest
+        {
+            Licence = typed["licence"],
+            FromHub = new HubSource { Model = model, Hub = hub.AbsoluteUri, Files = { files } },
+        };
+    }
+}

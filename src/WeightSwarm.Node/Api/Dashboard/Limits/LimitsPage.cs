@@ -1,0 +1,93 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Dashboard.Sections;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Limits;
+
+/// <summary>Serves /limits: the rate limits, their schedule and the monthly cap.</summary>
+internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenticator pass, Clock clock)
+    : IHttpRouteProvider
+{
+    public const string Path = "/limits", Unlimited = "unlimited";
+
+    public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
+        context, async cancellation => await ReadAsync(
+            new DashboardActionControls(pass.IsOwner(context.Request)), FormValues.None, cancellation)));
+
+    /// <summary>Returns the texts of the fields for the limits that apply outside the schedule.</summary>
+    public static (string Up, string Down, string Monthly) FormatDefaults(LimitsReply current)
+    {
+        var rules = current.Rules.Where(rule => rule.When.Count == 0).ToList();
+        var cap = current.InForce.Monthly.CapBytes;
+        return (
+            FormatRate(rules.Find(rule => rule.HasUp)?.Up ?? 0),
+            FormatRate(rules.Find(rule => rule.HasDown)?.Down ?? 0), cap == 0 ? Unlimited : ByteSize.Format(cap));
+    }
+
+    public async Task<DashboardPage> ReadAsync(
+        DashboardActionControls change, FormValues typed, CancellationToken cancellation)
+    {
+        var current = await limits.ShowLimitsAsync(new ShowLimitsRequest(), cancellation);
+        var (up, down, monthly) = FormatDefaults(current);
+        var (always, scheduled) = typed.Has("when") ? (FormValues.None, typed) : (typed, FormValues.None);
+        Html RenderField(string name, string label, string value) =>
+            DashboardActionControls.OptionalField(name, label, always.Has(name) ? always[name] : value, Unlimited);
+        return new DashboardPage("Limits", Html.Of($"""
+            <h1 class="title">Limits</h1>
+            <div class="stack">
+            <section class="card" aria-labelledby="always">
+            <h2 id="always">Bandwidth</h2>
+            <p class="in-force">{TransferActivitySection.DescribeLimits(current.InForce, clock.Time.GetLocalNow())}
+            This month: {TrafficFormatter.FormatMonth(current.InForce.Monthly)}.</p>
+            {change.Form("limits", "Save", "weightswarm limits set --up 5MB --monthly 1TB", Html.Of($"""
+                <div class="fields">{RenderField("up", "Upload, such as 5 MB/s", up)}
+                {RenderField("down", "Download, such as 20 MB/s", down)}
+                {RenderField("monthly", "Traffic per month, such as 1 TB", monthly)}</div>
+                """))}
+            </section>
+            {RenderSchedule(current, change, scheduled)}
+            </div>
+            """))
+        { IsOwner = change.IsOwner };
+    }
+
+    private static Html RenderSchedule(LimitsReply current, DashboardActionControls change, FormValues typed) =>
+        Html.Of($"""
+        <section class="card" aria-labelledby="schedule">
+        <h2 id="schedule">Schedule</h2>
+        <p>Other rates for certain times, in the node's time zone ({current.InForce.TimeZone}).</p>
+        <ul class="rules">{Html.Each(
+            current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, change))}</ul>
+        {change.Form(
+            "schedule", "Add to the schedule", "weightswarm limits set --up 500kB --when 'mon-fri 08:00-18:00'",
+            Html.Of($"""
+            <div class="fields">{DashboardActionControls.Field("when", "Times", typed["when"], "mon-fri 08:00-18:00")}
+            {DashboardActionControls.OptionalField("up", "Upload at these times", typed["up"], "unchanged")}
+            {DashboardActionControls.OptionalField("down", "Download at these times", typed["down"], "unchanged")}</div>
+            """))}
+        </section>
+        """);
+
+    private static Html RenderRule(LimitRuleInfo rule, DashboardActionControls change)
+    {
+        var when = string.Join("; ", rule.When);
+        string[] rates =
+        [
+            rule.HasUp ? $"upload {FormatRate(rule.Up)}" : "", rule.HasDown ? $"download {FormatRate(rule.Down)}" : "",
+        ];
+        var options = string.Concat(rule.When.Select(times => $" --when {ShellQuoting.Quote(times)}"));
+        return Html.Of($"""
+            <li data-key="{when}"><p><b>{when}</b>: {string.Join(", ", rates.Where(rate => rate.Length > 0))}</p>
+            {(rule.IsConfigured ? Html.Of($"<p class=\"small\">Set in the configuration file</p>") : change.Form(
+                "unschedule", "Remove", $"weightswarm limits clear{options}",
+                DashboardActionControls.Hidden("times", when)))}</li>
+            """);
+    }
+
+    private static string FormatRate(ulong rate) => rate == 0 ? Unlimited : $"{ByteSize.Format(rate)}/s";
+}

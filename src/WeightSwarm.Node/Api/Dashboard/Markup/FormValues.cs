@@ -1,0 +1,17 @@
+using Microsoft.AspNetCore.Http;
+
+namespace WeightSwarm.Node.Api.Dashboard.Markup;
+
+/// <summary>The fields of a submitted form.</summary>
+internal readonly record struct FormValues(IFormCollection Fields)
+{
+    public static FormValues None => new(FormCollection.Empty);
+
+    /// <summary>A field's text without surrounding white space; empty if the field is absent.</summary>
+    public string this[string name] => GetExact(name).Trim();
+
+    /// <summary>Returns a field's text unchanged, as needed for a folder, whose name may end with a space.</summary>
+    public string GetExact(string name) => Fields[name].ToString();
+
+    public bool Has(string name) => Fields.ContainsKey(name);
+}

@@ -1,0 +1,104 @@
+using System.IO.Compression;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>
+/// Sends a signed-in browser one file of a model, or all as a ZIP archive. As on the Hugging Face endpoint, each piece
+/// is verified before it is sent, and those that this node lacks are fetched on demand.
+/// </summary>
+internal sealed class ModelDownloadEndpoint(
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ModelFileRequestHandler files,
+    VerifiedFileStreamer pieces, DashboardAuthenticator pass) : IHttpRouteProvider
+{
+    public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
+
+    public static string GetFileUrl(string model, string path) =>
+        $"/models/{model}/file?path={Uri.EscapeDataString(path)}";
+
+    public void Map(WebApplication app)
+    {
+        app.MapGet("/models/{model}/zip", context => SendAsync(context, SendArchiveAsync));
+        app.MapGet("/models/{model}/file", context => SendAsync(context, SendFileAsync));
+    }
+
+    private async Task SendAsync(HttpContext context, Func<HttpContext, List<ServedModelFile>, Task> send)
+    {
+        var isOwner = pass.IsOwner(context.Request);
+        try
+        {
+            if (!isOwner)
+                throw new ControlException(
+                    ControlExit.Refused, "not-let-in", "downloads need a session: run `weightswarm open` to sign in");
+            DashboardPageSender.SetSecurityHeaders(context.Response);
+            context.Response.Headers.CacheControl = "no-store";
+            var model = $"{context.Request.RouteValues["model"]}";
+            await send(context, await ListFilesAsync(model, context.RequestAborted));
+        }
+        catch (Exception e) when (ToExpectedError(e) is { } error)
+        {
+            // Ending the response normally would make a truncated download look complete.
+            if (context.Response.HasStarted) context.Abort();
+            else
+            {
+                context.Response.Clear();
+                await DashboardPageSender.SendAsync(context, DashboardPage.FromError(error, isOwner));
+            }
+        }
+    }
+
+    private static ControlException? ToExpectedError(Exception e) => e is ModelEndpointException
+        ? new ControlException(ControlExit.Incomplete, "unavailable", e.Message)
+        : ControlErrorInterceptor.ToExpectedError(e);
+
+    private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
+    {
+        var entry = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), model).Entry;
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        return content is null ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
+            : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
+    }
+
+    private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)
+    {
+        var path = context.Request.Query["path"].ToString();
+        var file = all.Find(file => file.File.Path == path) ?? throw new ControlException(
+            ControlExit.NotFound, "no-such-file", $"this model has no file '{path}': its page lists the files");
+        SetFileName(context.Response, path.Split('/')[^1]);
+        return files.SendAsync(context, file);
+    }
+
+    private async Task SendArchiveAsync(HttpContext context, List<ServedModelFile> all)
+    {
+        var folder = all[0].Content.Entry.Model.Split('/')[^1];
+        SetFileName(context.Response, $"{folder}.zip");
+        context.Response.ContentType = "application/zip";
+        // The archive is not disposed after a failure, which would write an index for its incomplete contents.
+        var archive = await ZipArchive.CreateAsync(
+            context.Response.BodyWriter.AsStream(leaveOpen: true), ZipArchiveMode.Create, leaveOpen: true,
+            entryNameEncoding: null, context.RequestAborted);
+        foreach (var file in all)
+        {
+            var entry = archive.CreateEntry($"{folder}/{file.File.Path}", CompressionLevel.NoCompression);
+            var output = await entry.OpenAsync(context.RequestAborted);
+            if (ByteRange.Parse(null, file.File.Bytes) is { } whole)
+                await pieces.SendAsync(file, whole, context, PipeWriter.Create(output));
+            await output.DisposeAsync();
+        }
+        await archive.DisposeAsync();
+    }
+
+    private static void SetFileName(HttpResponse response, string name) =>
+        response.Headers.ContentDisposition = $"attachment; filename*=UTF-8''{Uri.EscapeDataString(name)}";
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders models with their copies. A warning that several of them share is written once.</summary>
+internal static class ModelList
+{
+    private const int RevisionLength = 8;
+
+    public static Html Render(IReadOnlyList<ModelRow> rows, DashboardActionControls change, DateTimeOffset now)
+    {
+        var shared = rows.SelectMany(row => row.GetWarnings()).CountBy(warning => warning)
+            .Where(warning => warning.Value > 1).ToList();
+        var ofAll = shared.Where(warning => warning.Value == rows.Count).Select(warning => warning.Key).ToList();
+        var numbered = shared.Select(warning => warning.Key).Except(ofAll).ToList();
+        Html RenderWarning(string warning) => ofAll.Contains(warning) ? Html.None
+            : numbered.IndexOf(warning) is >= 0 and var index
+                ? Html.Of($"""<a class="why" href="#warning-{index + 1}">Warning {index + 1}</a> """)
+            : Html.Of($"""<p class="why">{ShellCommandMarkup.Inline(warning)}.</p>""");
+        return Html.Of($"""
+            {(shared.Count == 0 ? Html.None : Html.Of($"""
+                <div class="warnings">{Html.Each(ofAll, warning => Html.Of($"""
+                    <p><b>Each model below:</b> {ShellCommandMarkup.Inline(warning)}.</p>
+                    """))}{Html.Each(numbered.Index(), warning => Html.Of($"""
+                    <p id="warning-{warning.Index + 1}"><b>Warning {warning.Index + 1}:</b>
+                    {ShellCommandMarkup.Inline(warning.Item)}.</p>
+                    """))}</div>
+                """))}
+            <ul class="rows">{Html.Each(rows, row => Html.Of($"""
+                <li class="model {row.Risk}" data-key="{row.Model.InfoHashV2}">
+                <div class="name">{RenderName(row.Model)}
+                <p class="small">{Describe(row, now)}</p>
+                {Html.Each(row.GetWarnings(), RenderWarning)}</div>
+                {RenderCopies(row, change)}
+                </li>
+                """))}</ul>
+            """);
+    }
+
+    /// <summary>Renders the button that leads to the page on which a model's removal is confirmed.</summary>
+    public static Html RenderRemoveButton(ModelInfo model, DashboardActionControls change) => change.Form(
+        "review-removal", "Remove…", $"weightswarm unshare {model.InfoHashV2[..12]}",
+        DashboardActionControls.Hidden("model", model.InfoHashV2));
+
+    private static bool IsCatalogued(ModelInfo model) => model.State is "" or "active";
+
+    private static Html RenderName(ModelInfo model)
+    {
+        var slash = model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
+        var name = Html.Of($"<bdi><span>{model.Name[..slash]}</span>{model.Name[slash..]}</bdi>");
+        return IsCatalogued(model) ? Html.Of($"""<a href="/models/{model.InfoHashV2}">{name}</a>""") : name;
+    }
+
+    private static string Describe(ModelRow row, DateTimeOffset now)
+    {
+        var (model, slices) = (row.Model, row.Read?.Slices ?? row.Model.SlicesHeld);
+        string[] facts =
+        [
+            ByteSize.Format(model.Bytes), model.Licence,
+            model.Revision[..Math.Min(model.Revision.Length, RevisionLength)], model.Pinned ? "pinned" : "",
+            slices == 0 ? "" : slices == model.Slices ? "all parts here" : $"{slices} of {model.Slices} parts here",
+            row.Read is null ? "" : $"verified {DashboardTimeFormatter.FormatAge(row.Read.ReadMs, now)}",
+        ];
+        return string.Join(" · ", facts.Where(fact => fact.Length > 0));
+    }
+
+    private static Html RenderCopies(ModelRow row, DashboardActionControls change) =>
+        row.Health is { } model ? Html.Of($"""
+            {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(model, row.Read))}
+            <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
+                model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
+                : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
+                : $"{model.Whole} whole")}</span></p>
+            """)
+        : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Other nodes count its copies</p>""")
+        : change.IsOwner ? RenderRemoveButton(row.Model, change) : Html.None;
+}

@@ -1,0 +1,66 @@
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>A model in a list.</summary>
+/// <param name="Model">Its catalogue entry.</param>
+/// <param name="Health">Its copies; null if it is not catalogued, or only other nodes monitor it.</param>
+/// <param name="Read">Its verification on this node; null if none of it is here.</param>
+internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadInfo? Read)
+{
+    // A model with a higher yearly chance of loss is not shown as safe, even if it meets its target.
+    private const double MaxSafeLossProbability = 0.05;
+    private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe", ""];
+
+    /// <summary>
+    /// The risk level for display; empty if unknown. A "safe" model is shown as "thin" (too few copies) if its chance
+    /// of loss within a year is too high, and an unreachable one as "endangered".
+    /// </summary>
+    public string Risk => Health is null ? "" : Health.Risk == UnreachableHolderFormatter.Risk ? "endangered"
+        : Health.Risk == "safe" && IsShortLived ? "thin" : Health.Risk;
+
+    /// <summary>Whether the owner has acknowledged that this node is the only one.</summary>
+    public bool IsSingleCopyAccepted { get; init; }
+
+    private bool IsShortLived => Health is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLossProbability };
+
+    /// <summary>Returns the catalogued models that this node holds, those at risk first. They lack a licence.</summary>
+    public static List<ModelRow> ListHeld(HealthReply models, StatusReply node)
+    {
+        var held = node.Reads.ToDictionary(read => read.InfoHashV2);
+        var isAccepted = AcceptsSingleCopy(node);
+        var rows = models.Models.Where(model => held.ContainsKey(model.InfoHashV2)).Select(model => new ModelRow(
+            new() { Name = model.Name, InfoHashV2 = model.InfoHashV2, Bytes = model.Bytes, Slices = model.Slices },
+            model, held[model.InfoHashV2])
+        { IsSingleCopyAccepted = isAccepted });
+        return [.. OrderByRisk(rows).ThenBy(row => row.Model.Name, StringComparer.Ordinal)];
+    }
+
+    public static bool AcceptsSingleCopy(StatusReply node) =>
+        node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.SingleCopy.Name);
+
+    public static IOrderedEnumerable<ModelRow> OrderByRisk(IEnumerable<ModelRow> rows) => rows
+        .OrderBy(row => Array.IndexOf(_risks, row.Risk)).ThenByDescending(row => row.Health?.Origin?.ExtraCopies > 0)
+        .ThenBy(row => row.Health?.Counted);
+
+    /// <summary>Returns warnings that the copy count does not convey, such as missing files.</summary>
+    public IEnumerable<string> GetWarnings()
+    {
+        if (UncataloguedModelMessages.Explain(Model) is { Length: > 0 } state)
+            yield return $"Not in the catalogue; {state}. Yours may be the last copy";
+        if (Health is not { } model) yield break;
+        if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
+        if (model.Origin is { ExtraCopies: > 0 } origin)
+            yield return $"This model {origin.Words}, so it needs more copies";
+        if (model.Missing is { } missing)
+            yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
+        if (IsSingleCopyAccepted && model.Counted > 0) yield break;
+        if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
+        else if (IsShortLived)
+            yield return model.HasSpareNode
+                ? "Too few copies to be safe for a year: request more with `weightswarm add --copies`"
+                : "No spare node can take over if one leaves: invite one with `weightswarm invite`";
+    }
+}

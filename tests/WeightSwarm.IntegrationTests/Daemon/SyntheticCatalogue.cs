@@ -1,0 +1,54 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.IntegrationTests.Daemon.Faults;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.IntegrationTests.Daemon;
+
+/// <summary>Fills a founder's catalogue with thousands of models, named acme/m-NUMBER.</summary>
+internal static class SyntheticCatalogue
+{
+    public const int Slices = 3;
+
+    /// <summary>Catalogues models and tells the core that it holds them. They have no files.</summary>
+    public static async Task HoldModelsAsync(InProcessDaemon node, int first, int end)
+    {
+        var inbox = await node.GetInboxAsync();
+        var network = await inbox.QueryNetworkAsync(core => core.Network, CancellationToken.None);
+        using var founder = NodeKey.Load(Directory.EnumerateFiles(node.State, "founder-*.key").Single());
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        for (var number = first; number < end; number++)
+        {
+            var entry = CreateEntry(number);
+            inbox.Post(new CoreInput.Publish(RecordEnvelopeCodec.Write(
+                founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 1, nowMs,
+                GossipRecordSet.CatalogueTtlMs)));
+            inbox.Post(new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(Slices), InPlace: false));
+        }
+        await inbox.QueryAsync(_ => true, CancellationToken.None);
+    }
+
+    private static Entry CreateEntry(int number)
+    {
+        var id = Hash256.Compute(BitConverter.GetBytes(number));
+        return new Entry
+        {
+            ModelId = id,
+            Model = $"acme/m-{number}",
+            Revision = "r1",
+            InfoHashV1 = [.. id.ToArray()[..20]],
+            ManifestHash = id,
+            MetainfoHash = id,
+            MetainfoBytes = 1000,
+            PieceLength = 1 << 20,
+            Pieces = Slices,
+            PiecesPerSlice = 1,
+            Bytes = Slices << 20,
+            Files = 1,
+            Licence = "MIT",
+            SliceLeaves = [.. Enumerable.Repeat(64, Slices)],
+        };
+    }
+}

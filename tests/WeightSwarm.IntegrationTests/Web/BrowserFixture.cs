@@ -1,0 +1,13 @@
+namespace WeightSwarm.IntegrationTests.Web;
+
+/// <summary>A browser for tests that start their own daemons.</summary>
+public sealed class BrowserFixture : IAsyncLifetime
+{
+    internal Browser Browser { get; private set; } = null!;
+
+    /// <inheritdoc/>
+    public async Task InitializeAsync() => Browser = await Browser.StartAsync();
+
+    /// <inheritdoc/>
+    public async Task DisposeAsync() => await Browser.DisposeAsync();
+}

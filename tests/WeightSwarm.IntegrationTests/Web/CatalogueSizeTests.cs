@@ -1,0 +1,126 @@
+using Microsoft.Playwright;
+using WeightSwarm.IntegrationTests.Daemon;
+using WeightSwarm.IntegrationTests.Daemon.Faults;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using Xunit.Abstractions;
+
+namespace WeightSwarm.IntegrationTests.Web;
+
+/// <summary>The dashboard with 0, 60 and 2,000 models, in a real browser.</summary>
+public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper output)
+    : IClassFixture<BrowserFixture>, IDisposable
+{
+    private const int MaxHeight = 2_400, MaxPageCharacters = 60_000;
+
+    private readonly WorkFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact, Trait("takes", "long")]
+    public async Task NoModels_LeadsFromANewNodeToTheAddForm()
+    {
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await using var tab = await SignInAsync(node);
+        await tab.CheckLayoutAsync("welcome");
+        await tab.PressAsync("Catalogue");
+        await tab.ExpectAsync("no models yet");
+
+        await node.AskAsync("network", "create", "home");
+        await tab.PressAsync("Overview");
+        await CheckOverviewAsync(tab, 0);
+        await tab.PressAsync("Catalogue");
+        await tab.PressAsync("Add the first one");
+        await Assertions.Expect(tab.Page.GetByLabel("Name on Hugging Face")).ToBeVisibleAsync();
+    }
+
+    [Fact, Trait("takes", "long")]
+    public async Task SixtyModels_FitOnShortPages_WithOneWarning()
+    {
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await node.AskAsync("network", "create", "home");
+        await node.AskAsync("donate", "100MB");
+        for (var number = 0; number < 60; number++)
+            await node.AskAsync(
+                "add", ModelFolder.Create(_folder.At($"m{number}"), number, shards: 1, 1000 * (number + 1)),
+                "--name", $"acme/m-{number}", "--licence", number % 20 == 0 ? "Apache-2.0" : "MIT");
+        await using var tab = await SignInAsync(node);
+
+        await CheckOverviewAsync(tab, 60);
+        await tab.PressAsync("55 more at equal or lower risk");
+        await tab.ExpectAsync("1–20 of 60");
+        await Assertions.Expect(tab.Page.GetByText("No node is making another copy")).ToHaveCountAsync(1);
+        await CheckPageAsync(tab, "catalogue-60");
+
+        await tab.PressAsync("Size");
+        await Assertions.Expect(GetNames(tab).First).ToHaveTextAsync("acme/m-59");
+        await tab.PressAsync("Next");
+        await Assertions.Expect(GetNames(tab).First).ToHaveTextAsync("acme/m-39");
+        await SearchAsync(tab, "APACHE acme");
+        await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-40", "acme/m-20", "acme/m-0"]);
+
+        await tab.PressAsync("Overview");
+        await tab.PressAsync("Use this machine on its own");
+        await tab.ExpectAsync("No problems");
+        await tab.ExpectAsync("the last copy");
+        await Assertions.Expect(tab.Page.Locator(".warnings")).ToHaveCountAsync(0);
+    }
+
+    [Fact, Trait("takes", "long")]
+    public async Task TwoThousandModels_AreSearchedAndPaged_OnPagesOfTheSameSize()
+    {
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await node.AskAsync("network", "create", "large");
+        await SyntheticCatalogue.HoldModelsAsync(node, 0, 2_000);
+        await using var tab = await SignInAsync(node);
+
+        await CheckOverviewAsync(tab, 2_000);
+        await tab.PressAsync("Catalogue");
+        await tab.PressAsync("Last");
+        await tab.ExpectAsync("1981–2000 of 2000");
+        await CheckPageAsync(tab, "catalogue-2000");
+        await SearchAsync(tab, "m-1234");
+        await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-1234"]);
+        await SearchAsync(tab, DashboardFixture.Hostile);
+        await tab.ExpectAsync("No model matches");
+        await tab.AssertNoFaultsAsync();
+    }
+
+    private static ILocator GetNames(Tab tab) => tab.Page.Locator(".model .name bdi");
+
+    private static async Task SearchAsync(Tab tab, string text)
+    {
+        await tab.Page.GetByRole(AriaRole.Searchbox).FillAsync(text);
+        await tab.PressAsync("Search");
+    }
+
+    private async Task CheckOverviewAsync(Tab tab, int models)
+    {
+        await tab.Page.SetViewportSizeAsync(DisplayProfile.Phone.Width, 640);
+        await Assertions.Expect(tab.Page.GetByText("Pause for an hour")).ToBeInViewportAsync();
+        await Assertions.Expect(tab.Page.Locator(".usage")).ToBeInViewportAsync();
+        await CheckPageAsync(tab, $"overview-{models}");
+    }
+
+    private async Task CheckPageAsync(Tab tab, string name)
+    {
+        await tab.CheckLayoutAsync(name);
+        Assert.InRange(await tab.Page.EvaluateAsync<int>("document.documentElement.scrollHeight"), 0, MaxHeight);
+        Assert.InRange((await tab.Page.ContentAsync()).Length, 0, MaxPageCharacters);
+        var fastestMs = await tab.Page.EvaluateAsync<double>(
+            """
+            async () => {
+              let fastest = Infinity;
+              for (let round = 0; round < 5; round++) {
+                const started = performance.now();
+                await (await fetch(location.href)).text();
+                fastest = Math.min(fastest, performance.now() - started);
+              }
+              return fastest;
+            }
+            """);
+        output.WriteLine($"{name}: {fastestMs:0} ms");
+    }
+
+    private async Task<Tab> SignInAsync(InProcessDaemon node) =>
+        await fixture.Browser.SignInAsync(await node.AskAsync("open"), DisplayProfile.Desktop);
+}
