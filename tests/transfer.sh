@@ -2,7 +2,7 @@
 # Source it after deploy/common.sh. A node is a function that runs a shell command where `weightswarm` is that node's.
 # shellcheck shell=bash disable=SC2154
 
-started=$SECONDS peer_process='' namespace=''
+started=$SECONDS peer_process='' namespaces=()
 step() { say "$((SECONDS - started)) s: $*"; }
 
 # prepare_test [--no-build]: requires root, builds the program unless told not to, and creates the folder $scratch.
@@ -16,10 +16,11 @@ prepare_test() {
   scratch=$(mktemp --directory /var/tmp/weightswarm-transfer.XXXXXX)
 }
 
-# Creates a network namespace with only loopback, and sets $network to its path.
+# Creates a network namespace with only loopback, and sets $namespace to its name and $network to its path.
 create_closed_network() {
-  namespace=weightswarm-$$
+  namespace=weightswarm-$$-${#namespaces[@]}
   ip netns add "$namespace"
+  namespaces+=("$namespace")
   ip -n "$namespace" link set lo up
   network=/run/netns/$namespace
 }
@@ -97,6 +98,6 @@ exchange_models() {
 clean_up_transfer() {
   stop_peer
   if [ "$1" -ne 0 ] && [ -f "$scratch/peer.log" ]; then say "-- the peer's log"; tail -n 20 "$scratch/peer.log" >&2; fi
-  [ -z "$namespace" ] || ip netns delete "$namespace"
+  for namespace in "${namespaces[@]}"; do ip netns delete "$namespace"; done
   rm -rf --one-file-system "$scratch"
 }
