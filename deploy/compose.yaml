@@ -4,6 +4,7 @@
 #   WEIGHTSWARM_INVITE=wsw1...
 #   WEIGHTSWARM_DONATE=/data=500GB
 #
+# To start a new network, leave out the invite and run `docker exec weightswarm weightswarm network create NAME`.
 # `docker compose down` keeps everything. `down --volumes` deletes the node's keys and its copies of models.
 services:
   weightswarm:
@@ -12,12 +13,10 @@ services:
     restart: unless-stopped
     # Any user id works. For folders of the host, use their owner's.
     user: "${WEIGHTSWARM_USER:-1000:1000}"
+    env_file: .env
     environment:
-      # Leave it out on the first node, and run `docker exec weightswarm weightswarm network create NAME`.
-      WEIGHTSWARM_INVITE: "${WEIGHTSWARM_INVITE:-}"
-      WEIGHTSWARM_DONATE: "${WEIGHTSWARM_DONATE:-}"
       # The dashboard stays closed until you run `docker exec -it weightswarm weightswarm dashboard password`.
-      WEIGHTSWARM_DASHBOARD_LISTEN: "6894"
+      WEIGHTSWARM_DASHBOARD_LISTEN: "${WEIGHTSWARM_DASHBOARD_LISTEN-6894}"
     volumes:
       # Keys, settings and database. Keep them on a local disk.
       - state:/state
