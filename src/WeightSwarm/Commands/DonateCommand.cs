@@ -25,7 +25,7 @@ internal static class DonateCommand
         };
         var path = new Argument<string>("PATH")
         {
-            Description = "Folder to use (default: 'donation' in the state folder)",
+            Description = "Folder to use (default: 'donation' in the state folder, or /data in a container)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         // `donate 500 GB PATH` has a third argument.

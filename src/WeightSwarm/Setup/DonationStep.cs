@@ -25,7 +25,9 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
             prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
             if (!await prompt.ConfirmAsync("Donate another disk, or change a size?", fallback: false)) return [];
         }
-        var disks = options.Folder is null && prompt.IsInteractive ? await OfferDisksAsync(status.StateFolder) : [];
+        // A container's disk was chosen when its volume was mounted.
+        var disks = options.Folder is null && prompt.IsInteractive && !Container.IsCurrent
+            ? await OfferDisksAsync(status.StateFolder) : [];
         IReadOnlyList<string> warnings = [];
         await prompt.RetryAsync(async () =>
         {
@@ -85,8 +87,8 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
     /// <summary>For a folder that is already donated, suggests leaving it as it is.</summary>
     private async Task<string> SuggestSizeAsync(string folder, StatusReply status)
     {
-        var path = Path.TrimEndingDirectorySeparator(
-            folder.Length == 0 ? Path.Combine(status.StateFolder, "donation") : folder);
+        var fallback = Container.IsCurrent ? Container.DataFolder : Path.Combine(status.StateFolder, "donation");
+        var path = Path.TrimEndingDirectorySeparator(folder.Length == 0 ? fallback : folder);
         if (status.Donations.FirstOrDefault(
             known => known.Path == path || known.Path == Path.Combine(path, ServiceSandbox.Subfolder)) is { } donation)
         {

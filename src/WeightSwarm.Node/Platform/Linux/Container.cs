@@ -26,7 +26,7 @@ public static partial class Container
     public const string UserAdvice = "Run the command as the container's own user, without --user";
 
     /// <summary>The image's mount point for donated space, which is its default donation.</summary>
-    internal const string DataFolder = "/data";
+    public const string DataFolder = "/data";
 
     /// <summary>Whether this process runs in the image.</summary>
     public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
