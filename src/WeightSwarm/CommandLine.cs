@@ -75,7 +75,7 @@ internal sealed class CommandLine
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
-            var terminal = _terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state)) };
+            var terminal = _terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
             var session = new Session(
                 terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
@@ -102,13 +102,13 @@ internal sealed class CommandLine
             }
         });
 
-    private SuggestedCommands CreateSuggestedCommands(string? state) =>
+    private SuggestedCommands CreateSuggestedCommands(string? state, bool json) =>
         new(word => _commands.CreateNamed([word]).Any())
         {
-            UsesSudo = Session.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
-            ProgramPath = _terminal.ErrorIsTerminal ? _terminal.FindProgramPath() : null,
+            UsesSudo = !json && Session.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
+            ProgramPath = !json && _terminal.ErrorIsTerminal ? _terminal.FindProgramPath() : null,
             State = string.IsNullOrEmpty(state) ? null : Path.GetFullPath(state),
-            StateFromEnvironment = _terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
+            StateFromEnvironment = !json && _terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
                 ? Path.GetFullPath(named) : null,
         };
 

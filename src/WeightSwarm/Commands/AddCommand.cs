@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -116,8 +117,22 @@ internal static class AddCommand
             throw new CliException(
                 ExitCode.Usage, "usage",
                 $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
-        return await new ServiceFolderOpener(session, machine, options is { Yes: true, DryRun: false })
-            .ReadAsync(options.Path, () => AddPathAsync(options, session));
+        // A dry run changes nothing, not even the sandbox.
+        if (options.DryRun) return await AddPathAsync(options, session);
+        return await new ServiceFolderOpener(session, machine, options.Yes)
+            .ReadAsync(options.Path, () => CreateFilter(options), () => AddPathAsync(options, session));
+    }
+
+    private static ModelFileFilter CreateFilter(Options options)
+    {
+        try
+        {
+            return new ModelFileFilter(options.Include, options.Exclude);
+        }
+        catch (ArgumentException e)
+        {
+            throw new CliException(ExitCode.Usage, "usage", $"--include or --exclude is invalid: {e.Message}");
+        }
     }
 
     private static async Task<ExitCode> AddPathAsync(Options options, Session session)

@@ -91,7 +91,7 @@ internal static class AdoptCommand
     /// Lists the folders that the service cannot read, with the files needed there. A program's whole cache is listed,
     /// because later models will be stored there too; a folder that the user named may contain much else.
     /// </summary>
-    private static IEnumerable<(string, IEnumerable<string>?)> ListUnreadable(
+    private static IEnumerable<(string, IEnumerable<string>)> ListUnreadable(
         IEnumerable<LocalModelSharingCandidate> rows) =>
         rows.Where(row => row.Status.Unreadable.Length > 0).Select(row => row.Model)
             .SelectMany(model => model.Files.Select(file => (File: file.FullPath, Folder:
@@ -99,7 +99,7 @@ internal static class AdoptCommand
                 : Directory.Exists(model.Path) && ServicePathRules.IsWithin(file.FullPath, model.Path) ? model.Path
                 : file.FullPath)))
             .GroupBy(needed => needed.Folder, needed => needed.File)
-            .Select(folder => (folder.Key, (IEnumerable<string>?)folder));
+            .Select(folder => (folder.Key, folder.AsEnumerable()));
 
     private static async Task<SurveyReply> SurveyAsync(
         DaemonConnection daemon, DiscoveredModelSelection selection, Options options, Session session)

@@ -39,7 +39,7 @@ internal static class OfflineDiskCommands
     {
         var started = session.Terminal.Clock.GetTimestamp();
         var writer = Session.IsRoot && !request.Verify ? RestoreWriter.Choose(request.Folder, false, session) : null;
-        if (writer is { IsDenied: true, HasUserLink: true }) throw writer.CreateDeniedError();
+        if (writer is { IsDenied: true, IsRootOnly: false }) throw writer.CreateDeniedError();
         // Recovery must also work onto a new disk, which only root can write to.
         var (user, restored) = writer is { IsDenied: true }
             ? (null, new RestoredFileOwnerChanger(request.Folder)) : (writer?.User, (RestoredFileOwnerChanger?)null);

@@ -121,8 +121,10 @@ internal static class RestoreCommand
         if (options.Drill || (session.Caller?.Id ?? FileOwner.CurrentUserId) == daemonUser)
             return await RestoreInDaemonAsync(daemon, options, report);
         var writer = RestoreWriter.Choose(options.Folder, options.Verify, session);
-        // Root's links are followed by anyone, but the daemon must not follow a user's with its own rights.
-        if (writer.IsDenied && writer.HasUserLink && !options.Verify) throw writer.CreateDeniedError();
+        // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
+        if (writer.IsDenied && !options.Verify
+            && (writer.HasUserLink || daemonUser == 0 && Session.IsRoot && !writer.IsRootOnly))
+            throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
         try
         {

@@ -15,6 +15,9 @@ internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenie
     /// <summary>Whether the path leads through a symbolic link that a user other than root controls.</summary>
     public bool HasUserLink { get; private init; }
 
+    /// <summary>Whether only root can change the nearest existing folder, or replace one that leads to it.</summary>
+    public bool IsRootOnly { get; private init; }
+
     /// <summary>
     /// Chooses the sudo caller. Root without one acts as the user who controls the folder, if any, because that user
     /// could replace anything in it with a link.
@@ -26,11 +29,13 @@ internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenie
         var user = session.Caller?.User
             ?? (Session.IsRoot && !onlyReads && existing.Find(entry => entry.Owner != 0).Owner is var owner and not 0
                 ? UnixUser.Find(owner) : null);
+        var isRootOnly = Session.IsRoot && existing.TrueForAll(entry => entry.Owner == 0) && IsClosedToOthers(folder);
         using var rights = FileUserImpersonation.Become(user);
         return new RestoreWriter(user, folder, RestoreTransferClient.IsDenied(folder, onlyReads))
         {
             FolderOwner = existing is [var nearest, ..] ? nearest.Owner : null,
             HasUserLink = existing.Exists(entry => entry is { IsLink: true, Owner: not 0 }),
+            IsRootOnly = isRootOnly,
         };
     }
 
@@ -43,6 +48,18 @@ internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenie
         return new CliException(ExitCode.Failure, "not-writable",
             $"the user '{owner}' may not write to '{Folder}': choose another folder" + (HasUserLink ? ""
                 : $", or create one with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` and restore into it"));
+    }
+
+    private static bool IsClosedToOthers(string folder)
+    {
+        var real = RealPaths.FindNearestExisting(folder);
+        if (!Directory.Exists(real)) return false;
+        real = RealPaths.Resolve(real);
+        // In a sticky folder such as /tmp, others cannot replace root's entries.
+        return RealPaths.ListParents(real).Prepend(real).All(path => FileOwner.GetUserId(path) == 0
+            && File.GetUnixFileMode(path) is var mode
+            && ((mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) == 0
+                || path != real && mode.HasFlag(UnixFileMode.StickyBit)));
     }
 
     private static (uint Owner, bool IsLink)? Inspect(string path)

@@ -9,6 +9,7 @@ namespace WeightSwarm.Cli.Service;
 internal sealed class OwnerlessVolume
 {
     private const string Fstab = "/etc/fstab";
+    private const int AllRights = 0b111_111_111, GroupAll = 0b000_111_000, GroupReadWrite = 0b000_110_000;
 
     // Options that affect file names or safe removal, and so must survive the remount.
     private static readonly string[] _keptOptions = ["iocharset", "codepage", "utf8", "shortname", "flush", "errors"];
@@ -80,7 +81,9 @@ internal sealed class OwnerlessVolume
     /// <exception cref="CliException">The volume is busy, read-only, or already listed in /etc/fstab.</exception>
     public async Task ShareWithServiceAsync(uint serviceGroup)
     {
-        var shared = FormatOptions(serviceGroup.ToString(CultureInfo.InvariantCulture), Owner.Mode | 0b111_111_000);
+        var fileMode = FindFileMode();
+        var shared = FormatOptions(
+            serviceGroup.ToString(CultureInfo.InvariantCulture), Owner.Mode | GroupAll, fileMode | GroupReadWrite);
         var fstab = _machine.ResolvePath(Fstab);
         var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, _cancellation) : "";
         CheckCanRemount(table, shared);
@@ -90,7 +93,7 @@ internal sealed class OwnerlessVolume
                 "repeat this command");
         if (await MountAsync(shared) is { Code: not 0 } failed)
         {
-            var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode))).Code == 0;
+            var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode, fileMode))).Code == 0;
             throw new CliException(ExitCode.Failure, "mount-failed",
                 $"cannot mount '{MountPoint}' for the service ({failed.Output})" +
                 (isBack ? "; it is mounted as before" : "; unplug the disk and plug it in again"));
@@ -119,9 +122,18 @@ internal sealed class OwnerlessVolume
                 "repeat this command");
     }
 
-    private string FormatOptions(string group, int mode) => string.Join(',',
+    /// <summary>Returns the mode of the volume's files. FUSE does not list its masks, so a file is examined.</summary>
+    private int FindFileMode() =>
+        Options.FirstOrDefault(option => option.StartsWith("fmask=", StringComparison.Ordinal)) is { } mask
+            ? ~Convert.ToInt32(mask.Split('=')[1], 8) & AllRights
+        : Directory.EnumerateFiles(_machine.ResolvePath(MountPoint), "*", SearchOption.AllDirectories)
+            .FirstOrDefault() is { } file ? (int)File.GetUnixFileMode(file) & AllRights : Owner.Mode;
+
+    private static string FormatMask(int mode) => Convert.ToString(~mode & AllRights, 8).PadLeft(3, '0');
+
+    private string FormatOptions(string group, int folderMode, int fileMode) => string.Join(',',
     [
-        $"uid={Owner.User}", $"gid={group}", $"umask={Convert.ToString(~mode & 0b111_111_111, 8).PadLeft(3, '0')}",
+        $"uid={Owner.User}", $"gid={group}", $"dmask={FormatMask(folderMode)}", $"fmask={FormatMask(fileMode)}",
         .. Options.Where(option => _keptOptions.Contains(option.Split('=')[0])), "nosuid", "nodev", "X-mount.mkdir",
     ]);
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Service;
@@ -27,18 +28,28 @@ internal sealed class ServiceAcls(HostMachine machine)
 
     /// <summary>Returns the entries that the service lacks to read some files in a folder.</summary>
     /// <param name="root">The real path of the folder, or of a single file.</param>
-    /// <param name="files">The files; null for everything in the folder.</param>
-    public IReadOnlyList<ServiceAcl> FindToRead(string root, IEnumerable<string>? files)
+    /// <param name="files">The files.</param>
+    /// <param name="caller">The user who ran sudo, who can give only the rights that they have; null for root.</param>
+    public IReadOnlyList<ServiceAcl> FindToRead(string root, IEnumerable<string> files, UnixUser? caller)
     {
-        if (Service is null) return [];
         var owner = FileOwner.GetUserId(machine.ResolvePath(root));
-        var inside = (files ?? List(root)).Prepend(root).SelectMany(file => ListNeeded(root, file)).Distinct()
+        var inside = files.Prepend(root).SelectMany(file => ListNeeded(root, file)).Distinct()
             // Another user's private file is not the folder owner's to give.
             .Where(path => FileOwner.GetUserId(machine.ResolvePath(path)) == owner)
             .Select(path => new ServiceAcl(
-                path, Directory.Exists(machine.ResolvePath(path)) ? PosixAcl.Read | PosixAcl.Search : PosixAcl.Read));
+                path, Directory.Exists(machine.ResolvePath(path)) ? PosixAcl.Read | PosixAcl.Search : PosixAcl.Read))
+            .Where(entry => caller?.HasPermission(machine.ResolvePath(entry.Path), entry.Rights) != false);
         return [.. FindToReach(root), .. inside.Where(IsMissing)];
     }
+
+    /// <summary>Lists the files and links in a folder that a filter selects, without following links.</summary>
+    public IEnumerable<string> ListSelected(string root, ModelFileFilter filter, string folder = "") =>
+        !Directory.Exists(machine.ResolvePath(root)) ? [root]
+        : new DirectoryInfo(machine.ResolvePath(Path.Combine(root, folder))).EnumerateFileSystemInfos()
+            .Select(entry => (Entry: entry, Path: Path.Combine(folder, entry.Name)))
+            .Where(found => filter.GetSkipReason(found.Path) is null)
+            .SelectMany(found => found.Entry is DirectoryInfo { LinkTarget: null }
+                ? ListSelected(root, filter, found.Path) : [Path.Combine(root, found.Path)]);
 
     /// <exception cref="CliException">The file system has no ACLs.</exception>
     public void Add(IEnumerable<ServiceAcl> entries)
@@ -59,13 +70,6 @@ internal sealed class ServiceAcls(HostMachine machine)
 
     private bool IsMissing(ServiceAcl entry) =>
         Service?.HasPermission(machine.ResolvePath(entry.Path), entry.Rights) == false;
-
-    private IEnumerable<string> List(string folder) => !Directory.Exists(machine.ResolvePath(folder)) ? []
-        : new DirectoryInfo(machine.ResolvePath(folder)).EnumerateFileSystemInfos().SelectMany(entry =>
-        {
-            var path = Path.Combine(folder, entry.Name);
-            return entry.LinkTarget is null ? List(path).Prepend(path) : [path];
-        });
 
     /// <summary>
     /// Lists the real paths of a file and its folders. A link leads out of the root only into the <c>blobs</c> of a

@@ -79,6 +79,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (!folder.Exists)
         {
             var path = machine.ResolvePath(folder.Path);
+            // The choice is as old as the user's answer, and install(1) would take over a link's target.
+            if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
+                throw new CliException(
+                    ExitCode.Refused, "folder-taken", $"'{folder.Path}' has changed meanwhile: repeat this command");
+            if (folder.Volume is null) CreateParents(folder.Path);
             var result = folder.Volume is not null ? await machine.Run("mkdir", ["-p", path], cancellation)
                 : await machine.Run("install",
                     ["-d", "-o", ServiceInstaller.User, "-g", ServiceInstaller.User, "-m", "0755", path], cancellation);
@@ -102,18 +107,44 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     }
 
     /// <summary>
-    /// Finds what the service needs to read a path and its symbolic links' targets, without changing anything.
+    /// Finds what the service needs to see a path and its symbolic links' targets, without changing anything. Private
+    /// files there stay private.
     /// </summary>
-    /// <param name="path">An absolute path.</param>
-    /// <param name="files">The files there that the service's user must be able to read; null for all.</param>
     /// <exception cref="CliException">The path does not exist.</exception>
-    public async Task<ServiceReadableFolder> ChooseReadableAsync(string path, IEnumerable<string>? files = null)
+    public async Task<ServiceReadableFolder> ChooseVisibleAsync(string path)
     {
-        if (!Path.Exists(machine.ResolvePath(path)) || machine.FindRealPath(path) is not { } real)
-            throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist: check the path");
+        var real = GetExistingRealPath(path);
+        if (await FindUnreadableAsync(real) is { } unreadable)
+            log($"'{unreadable}' is not world-readable, so the service may be unable to read it; under sudo, `add` " +
+                "and `adopt` offer to open the files that they need");
         string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
         return new ServiceReadableFolder(
-            path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToRead(real, files));
+            path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToReach(real));
+    }
+
+    /// <summary>Finds what the service needs to read certain files at a path, without changing anything.</summary>
+    /// <param name="path">The absolute path of a folder or file.</param>
+    /// <param name="files">The absolute paths of the files.</param>
+    /// <param name="caller">The user who ran sudo; null for root.</param>
+    /// <exception cref="CliException">The path is missing, is a whole home folder, or is closed to the
+    /// caller.</exception>
+    public ServiceReadableFolder ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
+    {
+        var real = GetExistingRealPath(path);
+        // Of a link's target, only the file itself is needed, except in the blobs of a cache.
+        string[] reached =
+        [
+            real, .. files.Select(machine.FindRealPath).OfType<string>()
+                .Where(target => !ServicePathRules.IsWithin(target, real))
+                .Select(target => Path.GetDirectoryName(target) is { } folder && Path.GetFileName(folder) == "blobs"
+                    ? folder : target).Distinct(),
+        ];
+        // A system-wide cache, such as Ollama's, is at a place that no user chose.
+        var isSystemCache = path == real && ServicePathRules.IsSystem(real);
+        foreach (var target in reached) CheckCanOffer(target, isSystemCache && target == real ? null : caller);
+        return new ServiceReadableFolder(
+            path, [.. reached.Prepend(path).Where(ServicePathRules.IsHome).Distinct()],
+            _acls.FindToRead(real, files, caller));
     }
 
     /// <summary>Lets the service's user read a folder, and returns the systemd directives that show it.</summary>
@@ -139,6 +170,43 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (ServicePathRules.IsHome(folder)) return folder;
         var mount = await StatAsync("%m", FindNearestFolder(folder));
         return mount.Length == 0 || ServicePathRules.GetWriteRejection(mount) is not null ? folder : mount;
+    }
+
+    private string GetExistingRealPath(string path) =>
+        Path.Exists(machine.ResolvePath(path)) && machine.FindRealPath(path) is { } real ? real
+        : throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist: check the path");
+
+    private void CheckCanOffer(string real, UnixUser? caller)
+    {
+        var path = machine.ResolvePath(real);
+        if (!Path.Exists(path)) return;
+        if (real == "/" || ServicePathRules.IsWholeHome(real)
+            || ServicePathRules.IsWithin(UnixUser.Find(FileOwner.GetUserId(path)).Home, real)
+            || ServicePathRules.IsWithin(caller?.Home ?? "", real))
+            throw new CliException(ExitCode.Refused, "whole-home",
+                $"this would let the service read all of {real}: specify a model's own folder");
+        if (caller is not null && !(caller.CanRead(path) && RealPaths.ListParents(path).All(caller.CanSearch)))
+            throw new CliException(ExitCode.Refused, "not-readable",
+                $"you may not read '{real}' without sudo, so it is not opened to the service: copy the model to a " +
+                "folder of your own");
+    }
+
+    /// <summary>Creates the missing parents of a folder as the user who owns the nearest one that exists.</summary>
+    private void CreateParents(string folder)
+    {
+        var owner = FileOwner.GetUserId(machine.ResolvePath(FindNearestFolder(folder)));
+        if (owner == FileOwner.CurrentUserId) return;
+        FileUserImpersonation.Run(
+            UnixUser.Find(owner), () => Directory.CreateDirectory(machine.ResolvePath(Path.GetDirectoryName(folder)!)));
+    }
+
+    /// <summary>Returns the first file or folder that is not world-readable.</summary>
+    private async Task<string?> FindUnreadableAsync(string path)
+    {
+        var found = await machine.Run("find",
+            ["-L", machine.ResolvePath(path), "-type", "f", "!", "-perm", "-o=r", "-print", "-quit",
+                "-o", "-type", "d", "!", "-perm", "-o=rx", "-print", "-quit"], cancellation);
+        return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
     }
 
     private string FindNearestFolder(string path) => RealPaths.ListParents(path).Prepend(path)

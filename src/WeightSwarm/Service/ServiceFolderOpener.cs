@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
@@ -49,35 +50,37 @@ internal sealed class ServiceFolderOpener(Session session, HostMachine machine, 
         }
     }
 
-    /// <summary>Runs work that reads an absolute path, and again after opening it if the service cannot.</summary>
-    public async Task<T> ReadAsync<T>(string path, Func<Task<T>> work)
+    /// <summary>
+    /// Runs work that reads an absolute path. If the service cannot, opens the files there that the filter selects, and
+    /// runs it again.
+    /// </summary>
+    public async Task<T> ReadAsync<T>(string path, Func<ModelFileFilter> createFilter, Func<Task<T>> work)
     {
         try
         {
             return await work();
         }
-        catch (Exception e) when (ToError(e) is { Code: "unreadable" } error && CanOpen)
+        catch (Exception e) when (ToError(e) is { Code: "unreadable" } error && CanOpen
+            && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
             if (!CanOffer) throw AddHint(error);
-            if (!await OpenForReadingAsync([(path, null)])) throw;
+            var files = new ServiceAcls(machine).ListSelected(path, createFilter());
+            if (!await OpenForReadingAsync([(path, files)])) throw;
             return await work();
         }
     }
 
     /// <summary>Offers to let the service read some folders. Returns false if there is nothing to change.</summary>
-    /// <param name="wanted">Absolute paths, each with the files that are needed there; null for all.</param>
+    /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
     /// <exception cref="CliException">The user declined, or a folder cannot be opened.</exception>
-    public async Task<bool> OpenForReadingAsync(IEnumerable<(string Path, IEnumerable<string>? Files)> wanted)
+    public async Task<bool> OpenForReadingAsync(IEnumerable<(string Path, IEnumerable<string> Files)> wanted)
     {
         List<ServiceReadableFolder> folders = [];
         foreach (var (path, files) in wanted)
-            folders.Add(await _folders.ChooseReadableAsync(Path.TrimEndingDirectorySeparator(path), files));
+            folders.Add(
+                _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.Caller?.User));
         folders.RemoveAll(folder => folder.Binds.Count + folder.Acls.Count == 0);
         if (folders.Count == 0) return false;
-        if (folders.SelectMany(folder => folder.Binds).FirstOrDefault(ServicePathRules.IsWholeHome) is { } home)
-            throw new CliException(ExitCode.Refused, "whole-home",
-                $"this would let the service read all of {home}: specify a model's own folder, or allow it with " +
-                $"`sudo weightswarm service install --read {ShellQuoting.Quote(home)}`");
         Confirm($"The service is sandboxed and cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
         [
             .. folders.SelectMany(folder => folder.Binds).Distinct()

@@ -49,7 +49,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         await RunAsync(
             "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
         var reads = new List<ServiceReadableFolder>();
-        foreach (var path in readable) reads.Add(await _folders.ChooseReadableAsync(path));
+        foreach (var path in readable) reads.Add(await _folders.ChooseVisibleAsync(path));
         await GrantAsync(chosen, reads);
         _program.Copy();
         await WriteUnitAsync();

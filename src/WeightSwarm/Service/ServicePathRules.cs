@@ -25,11 +25,14 @@ internal static class ServicePathRules
     public static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 
+    /// <summary>Whether a path is one of the system's own folders, or inside one.</summary>
+    public static bool IsSystem(string path) => _shared.Contains(path)
+        || !IsWithin(path, "/run/media") && !IsHome(path) && _system.Any(folder => IsWithin(path, folder));
+
     /// <summary>Returns why the service must not write to a path, with a remedy; null if it may.</summary>
     public static string? GetWriteRejection(string path)
     {
-        var isMedia = path.StartsWith("/run/media/", StringComparison.Ordinal);
-        if (_shared.Contains(path) || !isMedia && !IsHome(path) && _system.Any(folder => IsWithin(path, folder)))
+        if (IsSystem(path))
             return $"'{path}' is a system folder: specify one of your own, such as /mnt/disk2";
         if (_temporary.Any(folder => IsWithin(path, folder)))
             return $"'{path}' is temporary storage that the system cleans up: specify another folder, such as " +

@@ -108,6 +108,8 @@ public sealed class RestoreAsCallerTests(LoneDonor donor) : IClassFixture<LoneDo
         FileOwner.Change($"{home}/link", 0, User);
         (await RunAsync(swarm[1], "restore", Model, $"{home}/link", "--from", disk)).Failed(1, "not-writable");
         Assert.Empty(Directory.GetFileSystemEntries(swarm.At("victim")));
+        File.SetUnixFileMode(CreateFolder(swarm, "read-only", User), (UnixFileMode)0b101_101_101);
+        (await RunAsync(swarm[1], "restore", Model, swarm.At("read-only"), "--from", disk)).Failed(1, "not-writable");
     }
 
     private static long CountBytes(TmpfsVolume volume) => Posix.GetSpace(volume.Folder) is var (total, free)

@@ -60,6 +60,16 @@ internal sealed class RestoreBuffer : IDisposable
         Staging = RestoreStagingFolder.Open(content.Entry, _folder);
         _files = new PieceSourceFolder(
             Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateUncut(content.Metainfo));
+        // Pieces then stay, and a volume without holes also allocates the gaps between them.
+        var needed = sender.Missing.Select(content.Metainfo.GetFileIndex).Distinct()
+            .Sum(index => content.Metainfo.Files[index].Bytes);
+        if (needed <= free / FreeSpaceDivisor || CanPunchHoles()) return;
+        Dispose();
+        throw new ControlException(
+            ControlExit.NoSpace, "no-space",
+            $"the file system of {state.FolderPath} cannot free parts of files, so the daemon needs " +
+            $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to pass on {content.Entry.Model}; restore " +
+            "fewer files at a time with --files, or into a folder that belongs to the daemon's user");
     }
 
     /// <summary>The folder that the engine writes to.</summary>
@@ -102,6 +112,13 @@ internal sealed class RestoreBuffer : IDisposable
     {
         Staging.Dispose();
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+    }
+
+    private bool CanPunchHoles()
+    {
+        var probe = Path.Combine(_folder, "probe");
+        File.WriteAllBytes(probe, [1]);
+        return Posix.PunchHole(probe, 0, 1);
     }
 
     private static async Task<bool> TryFlushAsync(ITorrentEngine engine, string key, CancellationToken cancellation)

@@ -42,8 +42,9 @@ public sealed class ServiceSandbox
             return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
                 $"weightswarm service install --read {ShellQuoting.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
-        return $"the service's user may not read '{path}': grant read access with `sudo weightswarm service install " +
-            $"--read {ShellQuoting.Quote(path)}` and try again";
+        return $"the service's user may not read '{path}': run this command with sudo, which offers to open it; or " +
+            $"grant access with `sudo chmod -R o+rX {ShellQuoting.Quote(path)}`, and with `chmod o+x` on any " +
+            "restricted parent folders";
     }
 
     /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>

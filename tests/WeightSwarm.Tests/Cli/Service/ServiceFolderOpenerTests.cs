@@ -76,7 +76,7 @@ public sealed class ServiceFolderOpenerTests : IAsyncLifetime, IDisposable
         UseExfat("# no line break at the end");
         var result = await RunAsync(null, "donate", "1GB", Disk, "--yes");
         Assert.True(result.Code == 0, result.Error);
-        const string Options = "uid=1000,gid=4320,umask=002,iocharset=utf8,nosuid,nodev,X-mount.mkdir";
+        const string Options = "uid=1000,gid=4320,dmask=002,fmask=117,iocharset=utf8,nosuid,nodev,X-mount.mkdir";
         Assert.Contains($"mount -t exfat -o {Options} /dev/sdb1 {Disk}", _machine.Runs);
         var table = File.ReadAllLines(At("/etc/fstab"));
         Assert.Equal("# no line break at the end", table[0]);
@@ -109,6 +109,28 @@ public sealed class ServiceFolderOpenerTests : IAsyncLifetime, IDisposable
         Assert.Contains("BindReadOnlyPaths=-/home/ann/m", File.ReadAllLines(At(SystemdFolderAccessDropIn.Path)));
         Assert.True(_service.CanRead(weights));
         Assert.False(_stranger.CanRead(weights) || _service.CanRead(key));
+    }
+
+    [Fact]
+    public async Task Add_OpensNeitherSkippedFiles_NorTheFoldersOfLinks()
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        string[] closed = [Create("/home/ann/m/.env"), Create("/home/ann/m/.git/config")];
+        File.CreateSymbolicLink(At("/home/ann/m/link"), Create("/home/ann/documents/a.txt"));
+        Assert.Equal(0, (await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes")).Code);
+        Assert.DoesNotContain(closed, _service.CanRead);
+        Assert.Equal(
+            ["BindReadOnlyPaths=-/home/ann/m", "BindReadOnlyPaths=-/home/ann/documents/a.txt"],
+            File.ReadAllLines(At(SystemdFolderAccessDropIn.Path))[^2..]);
+    }
+
+    [Fact]
+    public async Task InstallWithRead_LeavesPrivateFilesPrivate()
+    {
+        var key = Create("/home/ann/.ssh/key");
+        var run = new CliRun { Machine = _machine.Machine with { FindUser = _ => _service } };
+        Assert.Equal(0, (await run.RunAsync(["service", "install", "--read", "/home/ann"])).Code);
+        Assert.Equal(PrivateFile, File.GetUnixFileMode(key));
     }
 
     [Fact]
@@ -149,7 +171,7 @@ public sealed class ServiceFolderOpenerTests : IAsyncLifetime, IDisposable
         _machine.Results["blkid"] = new(0, "AB-CD");
         _machine.Results["findmnt"] = new(0, $$"""
             {"filesystems": [{"target": "{{Disk}}", "source": "/dev/sdb1", "fstype": "exfat",
-              "options": "rw,uid=1000,fmask=0022,iocharset=utf8"}]}
+              "options": "rw,uid=1000,fmask=0177,iocharset=utf8"}]}
             """);
     }
 
