@@ -41,8 +41,11 @@ internal static class ServiceCommand
                     folders.Length == 0 ? unit : $"{unit}\n# {SystemdFolderAccessDropIn.Path}\n{folders}"));
             return ExitCode.Ok;
         }
+        var isNew = !installer.IsInstalled;
         await installer.InstallAsync(options.Folders, options.Reads, start: !options.NoStart);
-        return await PrintStatusAsync(session, installer);
+        var code = await PrintStatusAsync(session, installer);
+        if (isNew) session.PrintHint("To join a network and donate disk space, run `sudo weightswarm setup`");
+        return code;
     }
 
     public static async Task<ExitCode> UninstallAsync(UninstallOptions options, Session session, HostMachine machine)

@@ -41,9 +41,8 @@ internal static class SetupReport
                 // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
                 Action<string> suggest = user is not null && user == session.Caller?.Name
                     ? text.Unwrapped : line => text.Line(line);
-                suggest(status.Donations.Count == 0
-                    ? "Next, share a model that is on this machine: `weightswarm add FOLDER`"
-                    : "Next, add a model from Hugging Face: `weightswarm add ORG/MODEL`");
+                if (status.Donations.Count > 0) suggest("Next, add a model: `weightswarm add ORG/MODEL`");
+                else text.Line("Next, share a model that is on this machine: `weightswarm add FOLDER`");
                 if (status is { Network.CharterKnown: true, NodesKnown: 0 } && !HasSingleCopy(status))
                     suggest("For a second copy, invite someone: `weightswarm invite`");
             });
