@@ -1,7 +1,12 @@
 using System.Runtime.InteropServices;
 using WeightSwarm.Cli;
+using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Hosting;
+
+if (args is [GroupSocketConnector.ChildArgument, var number]
+    && int.TryParse(number, CultureInfo.InvariantCulture, out var descriptor))
+    return GroupSocketConnector.ConnectInherited(descriptor);
 
 // The first signal requests cancellation; a second one ends the process immediately.
 using var stop = new CancellationTokenSource();

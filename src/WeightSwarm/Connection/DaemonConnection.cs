@@ -21,16 +21,19 @@ internal sealed class DaemonConnection : IDisposable
     private readonly TimeProvider _clock;
     private readonly CancellationToken _cancellation;
 
-    private DaemonConnection(string socket, TimeProvider clock, CancellationToken cancellation)
+    private DaemonConnection(GrpcChannel channel, string socketPath, TimeProvider clock, CancellationToken cancellation)
     {
-        SocketPath = socket;
+        SocketPath = socketPath;
         _clock = clock;
         _cancellation = cancellation;
-        _channel = ControlChannel.Open(socket);
+        _channel = channel;
         Client = new V1.Control.ControlClient(_channel);
     }
 
-    /// <summary>Absolute path of the control socket, which is owned by the daemon's user.</summary>
+    /// <summary>
+    /// Absolute path of the control socket, or of its folder if this process cannot enter that. The daemon's user owns
+    /// both.
+    /// </summary>
     public string SocketPath { get; }
 
     public V1.Control.ControlClient Client { get; }
@@ -46,13 +49,32 @@ internal sealed class DaemonConnection : IDisposable
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
         }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied
+            && stateFolder == StateFolder.SystemPath && GroupSocketConnector.IsAvailable)
+        {
+            return await OpenAsNewMemberAsync(path, clock, cancellation);
+        }
         catch (SocketException e)
         {
-            if (e.SocketErrorCode == SocketError.AccessDenied && stateFolder == StateFolder.SystemPath)
-                PendingGroupMembership.RestartIfMember(StateFolder.SystemUser);
             throw CreateUnreachableError(stateFolder, path, e.SocketErrorCode);
         }
-        return new DaemonConnection(path, clock, cancellation);
+        return new DaemonConnection(ControlChannel.Open(path), path, clock, cancellation);
+    }
+
+    private static async Task<DaemonConnection> OpenAsNewMemberAsync(
+        string path, TimeProvider clock, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var probe = await GroupSocketConnector.ConnectAsync(cancellation);
+        }
+        catch (SocketException e)
+        {
+            throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode);
+        }
+        return new DaemonConnection(
+            ControlChannel.Open(GroupSocketConnector.ConnectAsync), RealPaths.Resolve(StateFolder.SystemPath), clock,
+            cancellation);
     }
 
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>

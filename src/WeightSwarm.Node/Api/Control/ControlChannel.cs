@@ -17,25 +17,29 @@ public static class ControlChannel
     public static GrpcChannel Open(string socketPath)
     {
         var endPoint = new UnixDomainSocketEndPoint(socketPath);
+        return Open(cancellation => ConnectAsync(endPoint, cancellation));
+    }
+
+    /// <summary>Opens a gRPC channel over the connections that a function makes. The caller disposes it.</summary>
+    public static GrpcChannel Open(Func<CancellationToken, ValueTask<Stream>> connect) =>
         // The host name is sent to the daemon, which ignores it.
-        return GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
+        GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
-            HttpHandler = CreateHandler(endPoint),
+            HttpHandler = CreateHandler(connect),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MaxReplyBytes,
             CompressionProviders = [],
         });
-    }
 
     /// <summary>Disables the HTTP features that a local socket does not need, so that commands start faster.</summary>
-    private static SocketsHttpHandler CreateHandler(UnixDomainSocketEndPoint endPoint) => new()
+    private static SocketsHttpHandler CreateHandler(Func<CancellationToken, ValueTask<Stream>> connect) => new()
     {
         UseProxy = false,
         UseCookies = false,
         AllowAutoRedirect = false,
         ActivityHeadersPropagator = null,
         EnableMultipleHttp2Connections = true,
-        ConnectCallback = (_, cancellation) => ConnectAsync(endPoint, cancellation),
+        ConnectCallback = (_, cancellation) => connect(cancellation),
     };
 
     private static async ValueTask<Stream> ConnectAsync(

@@ -41,15 +41,12 @@ public sealed class UserAccessStepTests
         Assert.Equal(code, error.Code);
     }
 
-    [Fact]
-    public async Task RestartedCommand_KeepsItsArguments_ThroughBothShells()
-    {
-        string[] words = ["it's", "two  words", "$HOME `id` \\n", "", "*", "line\nbreak"];
-        var command = PendingGroupMembership.FormatCommand("anna", ["printf", "<%s>", .. words])
-            .Replace("/usr/bin/sg 'anna'", "sh", StringComparison.Ordinal);
-        var result = await HostMachine.Current.Run("sh", ["-c", command], CancellationToken.None);
-        Assert.Equal(string.Concat(words.Select(word => $"<{word}>")), result.Output);
-    }
+    [Theory]
+    [InlineData("weightswarm:x:990:bob,anna", true)]
+    [InlineData("weightswarm:x:990:annabel", false)]
+    [InlineData("sudo:x:27:anna", false)]
+    public void NewMember_IsFoundInTheGroupFile(string line, bool isMember) =>
+        Assert.Equal(isMember, GroupSocketConnector.IsMember([line], "anna"));
 
     private static UserAccessStep CreateStep(RecordingTerminal terminal, FakeMachine machine, bool yes)
     {
