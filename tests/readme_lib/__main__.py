@@ -1,0 +1,116 @@
+"""Types README's commands into a login shell and checks their results. Arguments: README HUB-FOLDER LOGIN-COMMAND..."""
+
+import http.cookiejar
+import pathlib
+import re
+import sys
+import urllib.request
+
+from . import hub
+from .terminal import Terminal
+
+# The user publishes what is offered, and presses Enter at every other question.
+ANSWERS = {
+    r"\[sudo\] password for \w+:": "volunteer",
+    r"(Publish|Share) it\? \[y/N\]": "y",
+    r"Share which\? \[.*\]": "all",
+    r"\[(Y/n|y/N)\]": "",
+    r"to start a network:": "",
+    r"(new network|'none') \[[^\]]+\]:": "",
+}
+
+# Patterns that the output of each command must match. README has exactly these commands, in any order.
+EXPECTED = {
+    "sudo apt install ./out/weightswarm_*.deb": [r"sudo weightswarm setup"],
+    "sudo weightswarm setup": [r"/mnt/disk2 +ext4", r"Donated: .* in /mnt/disk2/weightswarm", r"Access: +volunteer"],
+    "weightswarm add ORG/MODEL": [r"Added ORG/MODEL@"],
+    "weightswarm status": [r"You keep 1 model alive", r"weightswarm acknowledge single-copy"],
+    "weightswarm health": [r"ORG/MODEL +1 of 5 +critical"],
+    "weightswarm open": [r"(?m)^http://127\.0\.0\.1:6892/\S+$"],
+    "weightswarm restore ORG/MODEL ~/models": [r"all\s+verified"],
+    "sudo weightswarm adopt": [r"Added example/cached@"],
+    "sudo weightswarm add ~/my-model --name me/my-model": [r"Added me/my-model@"],
+    "weightswarm invite": [r"(?m)^wsw1\w+$"],
+    "weightswarm acknowledge single-copy": [r"no longer reported"],
+}
+
+# `health` reports the single copy with its exit code too.
+EXIT_CODES = {"weightswarm health": 10}
+
+failures: list[str] = []
+
+
+def read_lines(readme: pathlib.Path) -> list[str]:
+    """Returns the lines of the shell blocks, except the repository's scripts, which need the SDK."""
+    blocks = re.findall(r"(?ms)^```sh\n(.*?)^```", readme.read_text())
+    return [line for block in blocks for line in block.splitlines() if not line.startswith("./")]
+
+
+def strip_comment(line: str) -> str:
+    return line.partition("#")[0].strip()
+
+
+def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
+    """Types a line and returns its output. Records a failure unless the exit code and the patterns match."""
+    actual, output = terminal.run(line)
+    if actual != code:
+        failures.append(f"'{line}' exited with {actual}, not {code}")
+    for pattern in patterns:
+        if not re.search(pattern, output):
+            failures.append(f"the output of '{line}' does not match {pattern}")
+    return output
+
+
+def follow_link(output: str) -> None:
+    """Opens the dashboard with the printed link."""
+    link = next(line for line in output.splitlines() if line.startswith("http://"))
+    browser = urllib.request.build_opener(
+        urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
+    with browser.open(link, timeout=60) as page:
+        if page.status != 200:
+            failures.append(f"{link} returned {page.status}")
+
+
+def check_results(terminal: Terminal) -> None:
+    check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")
+    check(terminal, "diff --recursive /srv/hub ~/models && touch ~/models/mine")
+    check(terminal, "! find ~/models ! -user volunteer -o ! -group volunteer | grep .")
+    check(terminal, "find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
+    check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 3 models alive")
+    check(terminal, "weightswarm health", r"1 of 5 +critical", code=10)
+
+    state = "weightswarm network show; weightswarm donations | cut -c 1-35"
+    before = check(terminal, state)
+    check(terminal, "sudo weightswarm setup")
+    check(terminal, "sudo weightswarm setup </dev/null")
+    if check(terminal, state) != before:
+        failures.append("repeating setup changed the node")
+
+    check(terminal, "echo damage | dd of=my-model/tiny-f16.gguf bs=1 seek=99999 conv=notrunc")
+    terminal.run("weightswarm verify")
+    check(terminal, "weightswarm doctor", r"my-model", code=11)
+
+
+def main() -> None:
+    readme, model, *login = sys.argv[1:]
+    lines = read_lines(pathlib.Path(readme))
+    if different := {strip_comment(line) for line in lines} ^ EXPECTED.keys():
+        sys.exit(f"README and EXPECTED in {__file__} differ in: {sorted(different)}")
+    terminal = Terminal(login, ANSWERS)
+    # The model has the name of README's placeholder, so that nothing has to be substituted.
+    check(terminal, f"export HF_ENDPOINT={hub.start('ORG/MODEL', pathlib.Path(model))}")
+    for line in lines:
+        command = strip_comment(line)
+        output = check(terminal, line, *EXPECTED[command], code=EXIT_CODES.get(command, 0))
+        if command == "weightswarm open" and not failures:
+            follow_link(output)
+        if command.startswith("sudo apt install"):
+            check(terminal, "weightswarm status", r"sudo weightswarm setup", code=4)
+            check(terminal, "sudo weightswarm status", r"sudo weightswarm setup")
+    check_results(terminal)
+    print()
+    if failures:
+        sys.exit("\n".join(f"FAILED: {failure}" for failure in failures))
+
+
+main()
