@@ -19,7 +19,8 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
     public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
     {
         if (options.Donate is { } given)
-            return ParseSize(given) is { } size ? await DonateAsync(size with { Path = options.Folder ?? "" }) : [];
+            return ParseSize(given) is { } size
+                ? await DonateAsync(size with { Path = options.Folder ?? "" }, options.Yes) : [];
         if (status.Donations.Count > 0 && options.Folder is null)
         {
             prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
@@ -34,7 +35,7 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
             if ((disks.Count == 0 ? options.Folder ?? "" : await AskFolderAsync(disks)) is not { } folder) return;
             var answer = await prompt.AskAsync(
                 "Size to donate, such as 500GB or 50%, or 'none'", await SuggestSizeAsync(folder, status));
-            if (ParseSize(answer) is { } size) warnings = await DonateAsync(size with { Path = folder });
+            if (ParseSize(answer) is { } size) warnings = await DonateAsync(size with { Path = folder }, options.Yes);
         });
         return warnings;
     }
@@ -99,9 +100,9 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
             machine.ResolvePath(path), session.Terminal.Clock, session.Cancellation));
     }
 
-    private async Task<IReadOnlyList<string>> DonateAsync(DonateArguments size)
+    private async Task<IReadOnlyList<string>> DonateAsync(DonateArguments size, bool yes)
     {
         var request = new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = size.Path };
-        return (await DonateCommand.DonateAsync(request, yes: !prompt.IsInteractive, session, machine)).Warnings;
+        return (await DonateCommand.DonateAsync(request, yes, session, machine)).Warnings;
     }
 }

@@ -38,7 +38,7 @@ internal static class SetupCommand
         var yes = new Option<bool>("--yes", "-y")
         {
             Description = "Do not ask, and take the default for what is neither specified nor set up: a new public " +
-            "network, half of the free space, and access for the user who ran sudo",
+            "network, half of the free space, and access for the user who ran sudo; also opens --folder to the service",
         };
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {

@@ -25,7 +25,7 @@ internal sealed class NetworkDiagnostics(
         var now = clock.Now;
         if (isLinked || !isMember) Interlocked.Exchange(ref _linkedMs, now.MonotonicMs);
         if (!isMember) return [NoNetwork];
-        if (view is not null && singleCopy.AppliesTo(view)) return [SingleCopyAcknowledgement.Note];
+        if (view is not null && singleCopy.AppliesTo(view)) return [SingleCopyAcknowledgement.CreateNote(ports.Text)];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
         if (view is not null) view = SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger);
         var membership = CheckMembership(view, now, silentMs, ports.Text);

@@ -13,11 +13,13 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed class SingleCopyAcknowledgement(
     NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox)
 {
-    public static Diagnostic Note { get; } = new(
+    /// <summary>Creates the note. A failed join leaves no other trace here, so it keeps the advice on ports.</summary>
+    public static Diagnostic CreateNote(string portAdvice) => new(
         DiagnosticKinds.SingleCopy, "",
         "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +
-        "damage and loss are still reported",
-        "No action is needed. To report single copies as a problem again: " +
+        "damage and loss are still reported" + (portAdvice.Length == 0 ? ""
+            : $". If someone has used an invite, their node cannot reach this one. {portAdvice}"),
+        "To report single copies as a problem again: " +
         "`weightswarm acknowledge single-copy --undo`");
 
     public static bool IsAlone(SwarmView view) => view.Nodes.Keys.All(node => node == view.Self);

@@ -60,6 +60,20 @@ public sealed class ServiceFolderOpenerTests : IAsyncLifetime, IDisposable
         Assert.False(_service.CanSearch(At("/media/ann")));
     }
 
+    [Theory]
+    [InlineData("--json", false)]
+    [InlineData("--yes", true)]
+    public async Task Setup_WithoutATerminal_OpensAFolderOnlyWithYes(string option, bool opens)
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var donate = _daemon.Control.Replies;
+        _daemon.Control.Replies = cancellation => _daemon.Control.Requests[^1] is StatusRequest
+            ? new IMessage[] { new StatusReply { Network = new NetworkInfo() } }.ToAsyncEnumerable()
+            : donate(cancellation);
+        var result = await RunAsync(null, "setup", "--donate", "1GB", "--folder", Disk, option);
+        Assert.Equal((opens ? 0 : 1, opens), (result.Code, _machine.Runs.Contains(Restart)));
+    }
+
     [Fact]
     public async Task Donate_ThroughALinkToASystemFolder_IsRefused()
     {
