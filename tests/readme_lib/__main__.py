@@ -25,7 +25,7 @@ EXPECTED = {
     "sudo weightswarm setup": [r"/mnt/disk2 +ext4", r"Donated: .* in /mnt/disk2/weightswarm", r"Access: +volunteer"],
     "weightswarm add ORG/MODEL": [r"Added ORG/MODEL@"],
     "weightswarm status": [r"You keep 1 model alive", r"weightswarm acknowledge single-copy"],
-    "weightswarm health": [r"ORG/MODEL +1 of 5 +critical"],
+    "weightswarm health": [r"ORG/MODEL +1 of 5 +1 +critical"],
     "weightswarm open": [r"(?m)^http://127\.0\.0\.1:6892/\S+$"],
     "weightswarm restore ORG/MODEL ~/models": [r"all\s+verified"],
     "sudo weightswarm adopt": [r"Added example/cached@"],
@@ -75,9 +75,9 @@ def check_results(terminal: Terminal) -> None:
     check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")
     check(terminal, "diff --recursive /srv/hub ~/models && touch ~/models/mine")
     check(terminal, "! find ~/models ! -user volunteer -o ! -group volunteer | grep .")
-    check(terminal, "find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
+    check(terminal, "sudo find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
     check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 3 models alive")
-    check(terminal, "weightswarm health", r"1 of 5 +critical", code=10)
+    check(terminal, "weightswarm health", r"1 of 5 +1 +critical", code=10)
 
     state = "weightswarm network show; weightswarm donations | cut -c 1-35"
     before = check(terminal, state)
