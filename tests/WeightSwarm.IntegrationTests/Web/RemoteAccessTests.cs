@@ -11,7 +11,10 @@ namespace WeightSwarm.IntegrationTests.Web;
 public sealed class RemoteAccessTests
 {
     private static readonly string[] _paths =
-        ["/", "/metrics", "/METRICS", "/readyz", "/healthz", "/models", "/models/0", "/api/models", "/assets/a/b"];
+    [
+        "/", "/metrics", "/METRICS", "/readyz", "/healthz", "/models", "/models/0", "/models/0/zip", "/add", "/donate",
+        "/limits", "/api/models", "/assets/a/b",
+    ];
 
     [Fact]
     public async Task WithoutSignIn_NothingIsServed()
