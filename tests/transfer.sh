@@ -87,6 +87,8 @@ exchange_models() {
   "$node" "weightswarm network join $invite && weightswarm donate 200MB" >/dev/null
   incoming=$(add_model peer org/incoming "$peer_folder/incoming")
   outgoing=$(add_model "$node" org/outgoing "$2")
+  # The node is not a curator, so its model is only a proposal.
+  eventually 120 peer 'weightswarm proposals accept org/outgoing'
   eventually 300 has_audited_copies peer org/incoming 2
   eventually 300 has_audited_copies "$node" org/outgoing 2
   check_restore peer org/outgoing "$peer_folder/restored" "$outgoing"
