@@ -74,6 +74,25 @@ public sealed class ContainerTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
+    public async Task DonateVariable_ThatNeverApplied_YieldsToACommand()
+    {
+        await using var container = new SimulatedContainer();
+        var (first, second) = (Path.Combine(container.Data, "a", "b"), Path.Combine(container.Data, "second"));
+        container.Variables["WEIGHTSWARM_DONATE"] = $"{first}=50MB";
+        await container.StartAsync();
+        await container.Node.WaitForLogAsync("cannot be applied yet");
+
+        await container.Node.AskAsync("donate", "80MB", first);
+
+        Assert.DoesNotContain(await DiagnoseAsync(container), problem => problem.Name == "donation-not-made");
+        // Donations are applied in order, so the second shows that the first has been dealt with.
+        container.Variables["WEIGHTSWARM_DONATE"] += $",{second}=10MB";
+        await container.StartAsync();
+        await WaitForQuotasAsync(container, 80, 10);
+    }
+
+    [NamespaceFact]
+    [Trait("takes", "long")]
     public async Task InviteFile_MayBeDeleted_AndDoesNotUndoLeaving()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);

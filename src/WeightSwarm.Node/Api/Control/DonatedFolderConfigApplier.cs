@@ -31,11 +31,11 @@ internal sealed partial class DonatedFolderConfigApplier(
     /// <summary>Returns the size last donated at a path by a CLI command (0 if withdrawn); null if none.</summary>
     public long? GetCommandOverride(string path)
     {
-        var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
-        if (GetVariableSize(path) is { } bytes && bytes != made?.Bytes && bytes != known?.QuotaBytes) return null;
-        if (known is null) return made is null ? null : 0;
-        if (known.Returning) return 0;
-        return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
+        var commanded = GetCommandedSize(path);
+        if (GetVariableSize(path) is not { } bytes) return commanded;
+        // A new value of the variable replaces earlier commands, but not later ones.
+        var seen = store.ConfiguredDonations.GetVariable(path);
+        return seen?.Bytes != bytes || seen.Superseded == commanded ? null : commanded;
     }
 
     /// <summary>Returns the path in a donated folder's configuration section; empty for the default folder.</summary>
@@ -74,6 +74,14 @@ internal sealed partial class DonatedFolderConfigApplier(
     // A command such as `donate --take-over` can settle a problem before the next retry.
     private bool IsPending(string path) => GetCommandOverride(path) is null;
 
+    private long? GetCommandedSize(string path)
+    {
+        var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
+        if (known is null) return made is null ? null : 0;
+        if (known.Returning) return 0;
+        return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
+    }
+
     private static SettingValue GetSize(IEnumerable<SettingValue> section) =>
         section.First(value => value.Setting == SettingTable.DonationSize);
 
@@ -94,10 +102,15 @@ internal sealed partial class DonatedFolderConfigApplier(
     {
         var path = GetPath(section);
         var bytes = (long)GetSize(section).Values[0];
+        var isVariable = GetSize(section).Place.Source == SettingSource.Environment;
         try
         {
+            if (isVariable && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
+                store.ConfiguredDonations.SaveVariable(path, new SeenDonationVariable(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
+                // Without a record, taking the folder back later would look as if it had never been donated.
+                if (isVariable) Record(path, bytes, isVariable);
                 _problems.TryRemove(path, out _);
                 return;
             }
@@ -110,8 +123,7 @@ internal sealed partial class DonatedFolderConfigApplier(
                         "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
-            if (ledger.Find(path) is { } made)
-                store.ConfiguredDonations.Save(path, new ConfiguredDonatedFolder(made.Id, bytes));
+            Record(path, bytes, isVariable);
             _problems.TryRemove(path, out _);
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
@@ -119,6 +131,14 @@ internal sealed partial class DonatedFolderConfigApplier(
             if (GetProblem(path) != e.Message) LogProblem(path, e.Message);
             _problems[path] = e.Message;
         }
+    }
+
+    /// <summary>Records a configured size as settled, so that any other is known to be a command's.</summary>
+    private void Record(string path, long bytes, bool isVariable)
+    {
+        if (ledger.Find(path) is { } made)
+            store.ConfiguredDonations.Save(path, new ConfiguredDonatedFolder(made.Id, bytes));
+        if (isVariable) store.ConfiguredDonations.SaveVariable(path, new SeenDonationVariable(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]

@@ -6,10 +6,15 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal sealed record ConfiguredDonatedFolder(Guid Id, long Bytes);
 
+/// <summary>The size that WEIGHTSWARM_DONATE last gave for a folder, whether or not it could be applied.</summary>
+/// <param name="Bytes">The size.</param>
+/// <param name="Superseded">The size from an earlier command that it has yet to replace; null if there is none.</param>
+internal sealed record SeenDonationVariable(long Bytes, long? Superseded);
+
 /// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>
 internal sealed class ConfiguredDonatedFolderStore
 {
-    private const string Prefix = "configured-donation:";
+    private const string Prefix = "configured-donation:", VariablePrefix = "donation-variable:";
 
     private readonly Database _database;
 
@@ -24,4 +29,14 @@ internal sealed class ConfiguredDonatedFolderStore
     /// <summary>Durably records that the configuration file set up a donated folder.</summary>
     public void Save(string path, ConfiguredDonatedFolder donation) => _database.Write(session =>
         session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
+
+    /// <summary>Returns what the variable last gave for a path; null if it has never named the path.</summary>
+    public SeenDonationVariable? GetVariable(string path) => _database.Read(session =>
+        session.GetMeta($"{VariablePrefix}size:{path}") is { } bytes
+            ? new SeenDonationVariable(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
+
+    /// <summary>Durably records what the variable gives for a path.</summary>
+    public void SaveVariable(string path, SeenDonationVariable seen) => _database.Write(session =>
+        session.SetMeta($"{VariablePrefix}size:{path}", seen.Bytes)
+        + session.SetMeta($"{VariablePrefix}superseded:{path}", seen.Superseded));
 }
