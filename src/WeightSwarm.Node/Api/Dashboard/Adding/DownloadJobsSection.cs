@@ -39,27 +39,28 @@ internal static class DownloadJobsSection
             "cancel", label, $"weightswarm jobs cancel {job.Number}", Html.Of($"""
             {DashboardActionControls.Hidden("job", $"{job.Number}")}{DashboardActionControls.Hidden("model", job.Model)}
             """));
+        var details = job.State switch
+        {
+            "done" => Html.Of($"""
+                <p class="small">Downloaded, {ByteSize.Format(job.Bytes)}.
+                <a href="{new CatalogueQuery(job.Model).ToUrl()}">Show in the catalogue</a></p>
+                """),
+            "failed" => Html.Of($"""
+                <p class="why">Failed: {ShellCommandMarkup.Inline(job.Reason)}</p>
+                <p class="small">Add it again to continue where it stopped.</p>
+                {RenderButton("Discard the download")}
+                """),
+            _ => Html.Of($"""
+                <progress max="100" value="{(job.BytesTotal == 0 ? 0 : 100.0 * job.BytesDone / job.BytesTotal)}"
+                    aria-label="{job.Model}"></progress>
+                <p class="small">{ShellCommandMarkup.Inline(DescribeProgress(timed))}</p>
+                <details><summary>Cancel</summary><p>This deletes what has been downloaded so far.</p>
+                {RenderButton("Cancel the download")}</details>
+                """),
+        };
         return Html.Of($"""
             <li class="job {job.State}" data-key="{job.Number} {job.Model}"><b><bdi>{job.Model}</bdi></b>
-            {job.State switch
-            {
-                "done" => Html.Of($"""
-                    <p class="small">Downloaded, {ByteSize.Format(job.Bytes)}.
-                    <a href="{new CatalogueQuery(job.Model).ToUrl()}">Show in the catalogue</a></p>
-                    """),
-                "failed" => Html.Of($"""
-                    <p class="why">Failed: {ShellCommandMarkup.Inline(job.Reason)}</p>
-                    <p class="small">Add it again to continue where it stopped.</p>
-                    {RenderButton("Discard the download")}
-                    """),
-                _ => Html.Of($"""
-                    <progress max="100" value="{(job.BytesTotal == 0 ? 0 : 100.0 * job.BytesDone / job.BytesTotal)}"
-                        aria-label="{job.Model}"></progress>
-                    <p class="small">{ShellCommandMarkup.Inline(DescribeProgress(timed))}</p>
-                    <details><summary>Cancel</summary><p>This deletes what has been downloaded so far.</p>
-                    {RenderButton("Cancel the download")}</details>
-                    """),
-            }}
+            {details}
             </li>
             """);
     }
