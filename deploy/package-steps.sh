@@ -38,7 +38,8 @@ write_docs() {
   dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
   install -D --mode=0644 "$root/LICENSE" "$1/copyright"
   install --mode=0644 "$root/deploy/alerts.yml" "$1/"
-  install --mode=0644 "$dotnet/ThirdPartyNotices.txt" "$1/dotnet-notices.txt"
+  cat "$dotnet"/{LICENSE,ThirdPartyNotices}.txt >"$1/dotnet-notices.txt"
+  cat "$root/deploy/library-notices.txt" /usr/share/common-licenses/Apache-2.0 >"$1/library-notices.txt"
   install --mode=0644 "$sysroot/usr/share/doc/libtorrent-rasterbar2.0/copyright" "$1/libtorrent-copyright.txt"
 }
 
