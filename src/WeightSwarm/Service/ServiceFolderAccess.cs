@@ -54,8 +54,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 throw new CliException(ExitCode.Refused, "folder-taken",
                     $"'{folder}' is a donated folder that belongs to '{owner}'. If its node is gone, run `sudo chown "
                     + $"-R {ServiceInstaller.User}: {ShellQuoting.Quote(folder)}`, repeat this command, and adopt it " +
-                    $"with "
-                    + $"`sudo weightswarm donate SIZE {ShellQuoting.Quote(folder)} --take-over`");
+                    $"with `sudo weightswarm donate SIZE {ShellQuoting.Quote(folder)} --take-over`");
             throw new CliException(ExitCode.Refused, "folder-taken",
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
@@ -76,24 +75,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             await volume.ShareWithServiceAsync(machine.FindUser(ServiceInstaller.User)!.Groups[0]);
             log($"remounted {volume.MountPoint} with write access for the service, and added it to /etc/fstab");
         }
-        if (!folder.Exists)
-        {
-            var path = machine.ResolvePath(folder.Path);
-            // The choice is as old as the user's answer, and install(1) would take over a link's target.
-            if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
-                throw new CliException(
-                    ExitCode.Refused, "folder-taken", $"'{folder.Path}' has changed meanwhile: repeat this command");
-            if (folder.Volume is null) CreateParents(folder.Path);
-            var result = folder.Volume is not null ? await machine.Run("mkdir", ["-p", path], cancellation)
-                : await machine.Run("install",
-                    ["-d", "-o", ServiceInstaller.User, "-g", ServiceInstaller.User, "-m", "0755", path], cancellation);
-            if (result.Code != 0)
-            {
-                throw new CliException(ExitCode.Failure, "folder-not-made",
-                    $"cannot create '{folder.Path}' for the service ({result.Output}): the volume must be writable " +
-                    "and use a file system that supports ownership, such as ext4");
-            }
-        }
+        if (!folder.Exists) CreateFolder(folder);
         // Found again, because the service's user may have been created since.
         AddAcls(_acls.FindToReach(folder.Path));
         if (!ServicePathRules.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
@@ -191,13 +173,23 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 "folder of your own");
     }
 
-    /// <summary>Creates the missing parents of a folder as the user who owns the nearest one that exists.</summary>
-    private void CreateParents(string folder)
+    private void CreateFolder(ServiceWritableFolder folder)
     {
-        var owner = FileOwner.GetUserId(machine.ResolvePath(FindNearestFolder(folder)));
-        if (owner == FileOwner.CurrentUserId) return;
-        FileUserImpersonation.Run(
-            UnixUser.Find(owner), () => Directory.CreateDirectory(machine.ResolvePath(Path.GetDirectoryName(folder)!)));
+        var path = machine.ResolvePath(folder.Path);
+        // The path may have changed while the user was being asked.
+        if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
+            throw new CliException(
+                ExitCode.Refused, "folder-taken", $"'{folder.Path}' has changed meanwhile: repeat this command");
+        try
+        {
+            machine.CreateFolder(path, folder.Volume is null ? ServiceInstaller.User : null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Failure, "folder-not-made",
+                $"cannot create '{folder.Path}' for the service ({e.Message}): the volume must be writable and use " +
+                "a file system that supports ownership, such as ext4");
+        }
     }
 
     /// <summary>Returns the first file or folder that is not world-readable.</summary>

@@ -10,14 +10,21 @@ internal sealed class FakeMachine : IDisposable
         Root = Directory.CreateTempSubdirectory("weightswarm-machine-").FullName;
         if (hasSystemd) Directory.CreateDirectory(Root + "/run/systemd/system");
         var program = programFolder ?? CreateProgramFolder();
-        Machine = CreateEmpty() with { Root = Root, IsRoot = isRoot, ProgramFolder = program, Run = RunAsync };
+        Machine = CreateEmpty() with
+        {
+            Root = Root,
+            IsRoot = isRoot,
+            ProgramFolder = program,
+            Run = RunAsync,
+            CreateFolder = (path, user) => Runs.Add($"create for {user}: {path[Root.Length..]}"),
+        };
     }
 
     public string Root { get; }
 
     public HostMachine Machine { get; init; }
 
-    /// <summary>The command line of every program run.</summary>
+    /// <summary>The command line of every program run, and a line for every folder created.</summary>
     public List<string> Runs { get; } = [];
 
     /// <summary>Program results by command-line prefix. Programs without an entry succeed.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
@@ -24,13 +23,8 @@ public static class PosixAcl
     /// <exception cref="IOException">The path contains a symbolic link, or its file system has no ACLs.</exception>
     public static void Grant(string realPath, uint user, int rights)
     {
-        var descriptor = Libc.Open(realPath, LinuxOpenFlags.PathOnly | LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0) throw CreateException(realPath);
-        using var file = new SafeFileHandle(descriptor, ownsHandle: true);
-        // The open file is checked, so that a link that appears meanwhile cannot redirect root.
+        using var file = RealPaths.Open(realPath);
         var opened = LinuxFiles.GetProcPath(file);
-        if (new FileInfo(opened).LinkTarget != realPath)
-            throw new IOException($"'{realPath}' leads through a symbolic link");
         var entries = ReadEntries(opened) is { Count: > 0 } present ? present : FromMode(File.GetUnixFileMode(opened));
         var bytes = Encode(Extend(entries, user, rights));
         if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0) throw CreateException(realPath);

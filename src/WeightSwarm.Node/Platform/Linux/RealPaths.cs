@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Resolves absolute paths that need not exist yet.</summary>
@@ -11,6 +14,19 @@ public static class RealPaths
         var existing = FindNearestExisting(full);
         var rest = Path.GetRelativePath(existing, full);
         return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
+    }
+
+    /// <summary>Opens a resolved path with O_PATH, and checks that no link has been put into it since.</summary>
+    /// <exception cref="IOException">The path cannot be opened, or contains a symbolic link.</exception>
+    internal static SafeFileHandle Open(string realPath)
+    {
+        var descriptor = Libc.Open(realPath, LinuxOpenFlags.PathOnly | LinuxOpenFlags.CloseOnExec, 0);
+        if (descriptor < 0)
+            throw new IOException($"'{realPath}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
+        var file = new SafeFileHandle(descriptor, ownsHandle: true);
+        if (new FileInfo(LinuxFiles.GetProcPath(file)).LinkTarget == realPath) return file;
+        file.Dispose();
+        throw new IOException($"'{realPath}' leads through a symbolic link");
     }
 
     /// <summary>Returns the path itself if it exists, and otherwise its nearest parent that does.</summary>

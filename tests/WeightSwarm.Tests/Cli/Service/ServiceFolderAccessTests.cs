@@ -11,8 +11,9 @@ public class ServiceFolderAccessTests
         using var machine = CreateMachineWithFolder("/mnt/disk2", "ann", mount: "/mnt/disk2");
         var result = await Install(machine, "--folder", "/mnt/disk2/");
         Assert.True(result.Code == 0, result.Error);
-        Assert.Equal(["/var/lib/weightswarm", "/mnt/disk2/weightswarm"], machine.Runs
-            .Where(line => line.StartsWith("install ", StringComparison.Ordinal)).Select(line => line.Split(' ')[^1]));
+        Assert.Equal(
+            ["create for weightswarm: /mnt/disk2/weightswarm"],
+            machine.Runs.Where(line => line.StartsWith("create ", StringComparison.Ordinal)));
         // The entire volume is granted; otherwise it would stay in use after its owner unmounts it.
         Assert.Contains("ReadWritePaths=-/mnt/disk2", ReadGrants(machine));
         Assert.Contains("may write to /mnt/disk2/weightswarm", result.Error, StringComparison.Ordinal);

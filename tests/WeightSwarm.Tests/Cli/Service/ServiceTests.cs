@@ -20,7 +20,7 @@ public class ServiceTests
             "useradd --system --user-group --no-create-home --home-dir /var/lib/weightswarm "
                 + "--shell /usr/sbin/nologin weightswarm",
             "install -d -o weightswarm -g weightswarm -m 0750 /var/lib/weightswarm",
-            "install -d -o weightswarm -g weightswarm -m 0755 /mnt/disk one",
+            "create for weightswarm: /mnt/disk one",
             "setpriv --reuid=weightswarm --regid=weightswarm --clear-groups test -w /mnt/disk one",
             "systemctl daemon-reload",
             "systemctl enable weightswarm.service",
