@@ -78,6 +78,24 @@ public sealed class RemoteAccessTests
     }
 
     [Fact]
+    public async Task UnlistedFolder_IsDonatedByALocalScript_ButNotByARemoteOne()
+    {
+        await using var node = await RemoteDashboard.StartAsync();
+        var folder = node.Folder.At("unlisted");
+        using var remote = new WebUser(node.Url);
+        await remote.SignInAsync();
+        Assert.Equal(403, (await remote.PostAsync("/do/donate", ("size", "10MB"), ("path", folder))).Status);
+        Assert.False(Directory.Exists(folder));
+
+        using var local = new WebUser($"http://127.0.0.1:{node.Daemon.HttpPort}");
+        var link = new Uri((await node.Daemon.AskAsync("open")).GetProperty("address").GetString()!);
+        await local.GetAsync(link.PathAndQuery);
+        Assert.Equal(303, (await local.PostAsync("/do/donate", ("size", "10MB"), ("path", $" {folder} "))).Status);
+        var donations = (await node.Daemon.AskAsync("donations")).GetProperty("donations").EnumerateArray();
+        Assert.Equal(folder, Assert.Single(donations).GetProperty("path").GetString());
+    }
+
+    [Fact]
     public async Task MetricsToken_ReadsOnlyMonitoringRoutes_UntilItIsReplaced()
     {
         await using var node = await RemoteDashboard.StartAsync();

@@ -6,6 +6,7 @@ using WeightSwarm.Node.Api.Dashboard.Limits;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 
@@ -67,7 +68,11 @@ internal sealed class DashboardActions(
         FormHandler<DashboardPage>? retry = null) =>
         app.MapPost($"/do/{name}", context => DashboardPageSender.ChangeAsync(context, async cancellation =>
         {
-            var form = new FormValues(await context.Request.ReadFormAsync(cancellation));
+            var form = new FormValues(await context.Request.ReadFormAsync(cancellation))
+            {
+                IsFromLocalScript =
+                    !DashboardSessions.IsSignedIn(context) && !CrossSiteRequestDetector.IsBrowser(context.Request),
+            };
             try
             {
                 return await work(form, cancellation);

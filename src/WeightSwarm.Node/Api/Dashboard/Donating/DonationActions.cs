@@ -6,21 +6,26 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
-/// <summary>Donates space and takes it back, as <c>donate</c> does, but only in the permitted folders.</summary>
+/// <summary>
+/// Donates space and takes it back, as <c>donate</c> does. Browsers and remote users may use only the permitted
+/// folders. A local script may use any, because it needed the control socket to sign in.
+/// </summary>
 internal sealed class DonationActions(DonatedSpaceHandler donations, PermittedFolderFinder folders)
 {
     public Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
         ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
-            ? ChangeAsync(form.GetExact("path"), bytes, cancellation)
+            ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), bytes, cancellation)
             : throw ControlException.Usage(
                 "bad-size", $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
 
     public Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation) =>
-        ChangeAsync(form.GetExact("path"), 0, cancellation);
+        ChangeAsync(form, form.GetExact("path"), 0, cancellation);
 
-    private async Task<DashboardActionResult> ChangeAsync(string path, ulong bytes, CancellationToken cancellation)
+    private async Task<DashboardActionResult> ChangeAsync(
+        FormValues form, string path, ulong bytes, CancellationToken cancellation)
     {
-        var isPermitted = path.Length == 0 || donations.ListDonations().Any(donation => donation.Path == path)
+        var isPermitted = form.IsFromLocalScript || path.Length == 0
+            || donations.ListDonations().Any(donation => donation.Path == path)
             || (await folders.ListAsync()).Any(folder => folder.Path == path);
         if (!isPermitted)
             throw new ControlException(
@@ -28,7 +33,8 @@ internal sealed class DonationActions(DonatedSpaceHandler donations, PermittedFo
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");
         var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);
-        return reply.Warnings.Count == 0 ? DashboardActionResult.Overview
+        // Scripts take the redirect to mean success.
+        return reply.Warnings.Count == 0 || form.IsFromLocalScript ? DashboardActionResult.Overview
             : DashboardActionResult.Show(new DashboardPage("Donation changed", Html.Of($"""
                 <section class="answer care"><h1>Done, with a warning</h1>
                 {Html.Each(reply.Warnings, warning => Html.Of($"""
