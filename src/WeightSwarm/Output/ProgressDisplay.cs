@@ -25,34 +25,42 @@ internal static class ProgressDisplay
             .StartAsync(context => work(CreateReporter(context.AddTask("starting", maxValue: 1))));
     }
 
-    /// <summary>Selects columns that fit on one line; a wrapped bar would not be fully cleared.</summary>
-    private static ProgressColumn[] SelectColumns(int width)
-    {
-        var (description, bar, percentage) = (
-            new TaskDescriptionColumn { Alignment = Justify.Left }, new ProgressBarColumn(), new PercentageColumn());
-        return width >= 110
-            ? [description, bar, percentage, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
-            : width >= 80 ? [description, percentage, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
-            : [description, percentage];
-    }
+    private static ProgressColumn[] SelectColumns(int width) => width >= 110
+        ? [new PhaseColumn(), new ProgressBarColumn { Width = 20 }, new FiguresColumn(isBrief: false)]
+        : [new PhaseColumn(), new FiguresColumn(isBrief: width < 80)];
 
     private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
-        task.Description = Markup.Escape(DisplayFormatter.ToPrintable(phase));
+        task.Description = DisplayFormatter.ToPrintable(phase);
         task.MaxValue = Math.Max(1, total);
         task.Value = done;
     };
 
-    private sealed class BytesColumn : ProgressColumn
+    /// <summary>The only column that wraps. It is never cut short, because it may say why a download waits.</summary>
+    private sealed class PhaseColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text($"{ByteSize.FormatCompact((ulong)task.Value)} of {ByteSize.FormatCompact((ulong)task.MaxValue)}");
+            new Text(task.Description);
     }
 
-    private sealed class RateColumn : ProgressColumn
+    /// <summary>The percentage, bytes, rate and remaining time; empty while the total is unknown.</summary>
+    private sealed class FiguresColumn(bool isBrief) : ProgressColumn
     {
+        protected override bool NoWrap => true;
+
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text(
-                task.Speed is { } speed && double.IsFinite(speed) ? $"{ByteSize.FormatCompact((ulong)speed)}/s" : "-");
+            new Text(task.MaxValue <= 1 ? " " : string.Join(' ', ListFigures(task)));
+
+        private IEnumerable<string> ListFigures(ProgressTask task)
+        {
+            yield return $"{(int)task.Percentage}%";
+            if (isBrief) yield break;
+            yield return
+                $"{ByteSize.FormatCompact((ulong)task.Value)} of {ByteSize.FormatCompact((ulong)task.MaxValue)}";
+            if (task.Speed is not { } speed || !double.IsFinite(speed) || speed < 1) yield break;
+            yield return $"{ByteSize.FormatCompact((ulong)speed)}/s";
+            var seconds = (long)((task.MaxValue - task.Value) / speed);
+            yield return $"{seconds / 3600:00}:{seconds / 60 % 60:00}:{seconds % 60:00}";
+        }
     }
 }
