@@ -57,6 +57,27 @@ public sealed class CommitProofEndToEndTests
     }
 
     [Fact]
+    public async Task Hub_WithoutGit_IsAskedOnlyOnce()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var hub = await HubUnderTest.StartAsync(CreateRepository(swarm));
+        var requests = 0;
+        hub.Misbehave = request =>
+        {
+            if (request.Area != "git") return Task.FromResult(false);
+            Interlocked.Increment(ref requests);
+            request.Context.Response.StatusCode = 404;
+            return Task.FromResult(true);
+        };
+        await swarm.DonateAsync(0, "100MB");
+
+        var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+
+        Assert.Contains("no proof kept", GetNotes(added), StringComparison.Ordinal);
+        Assert.Equal(1, requests);
+    }
+
+    [Fact]
     public async Task Model_WithoutAProof_GetsOne_WhenItIsAddedAgain()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);

@@ -91,7 +91,13 @@ internal sealed class ScratchGitRepository : IDisposable
             }
             await exited;
             await output;
-            if (git.ExitCode != 0) throw new GitException($"git failed: {ExtractReason(await errors)}");
+            if (git.ExitCode == 0) return;
+            var reason = ExtractReason(await errors);
+            throw new GitException($"git failed: {reason}")
+            {
+                // Git's wording for HTTP 404, which a mirror that serves only files always returns.
+                IsFinal = reason.EndsWith("' not found", StringComparison.Ordinal),
+            };
         }
         finally
         {
