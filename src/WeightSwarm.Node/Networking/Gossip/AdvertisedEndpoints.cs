@@ -8,8 +8,8 @@ using OwnEndpoint = (System.Net.IPAddress Ip, int GossipPort, int TorrentPort);
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The addresses and ports that this node advertises. Those that the owner announces take precedence, then the
-/// router's mapped ports for IPv4, then the node's own. Thread-safe.
+/// The addresses and ports that this node advertises to peers. Configured values (such as <c>--announce-host</c>) take
+/// precedence, then the router's port mappings for IPv4, then the local listen endpoints. Thread-safe.
 /// </summary>
 internal sealed class AdvertisedEndpoints(
     DaemonOptions options, GossipServer server, TorrentEngineHost engine, ReachabilityTracker reach)
@@ -26,10 +26,10 @@ internal sealed class AdvertisedEndpoints(
     private volatile IPAddress[] _announced =
         IPAddress.TryParse(options.AnnouncedHost, out var literal) ? [literal] : [];
 
-    /// <summary>The announced host's addresses, at most one per family; empty if unset or unresolved.</summary>
+    /// <summary>Addresses of <c>--announce-host</c>, at most one per family; empty if unset or unresolved.</summary>
     public IReadOnlyList<IPAddress> AnnouncedAddresses => _announced;
 
-    /// <summary>The announced host with the outside gossip port, if the host is a DNS name; otherwise null.</summary>
+    /// <summary>The <c>--announce-host</c> DNS name and external gossip port; null if unset or an IP address.</summary>
     public HostAndPort? AnnouncedName =>
         options.AnnouncedHost.Length > 0 && !IPAddress.TryParse(options.AnnouncedHost, out _)
             ? new HostAndPort(options.AnnouncedHost, OutsidePorts.Gossip) : null;
@@ -53,14 +53,14 @@ internal sealed class AdvertisedEndpoints(
         }
     }
 
-    /// <summary>The private interface addresses with the local ports, the most useful first.</summary>
+    /// <summary>This node's LAN addresses with its listen ports; interfaces with a default route come first.</summary>
     public ImmutableArray<OwnEndpoint> Lan =>
     [
         .. GetInterfaceAddresses().Where(a => !IpAddressPrefix.IsPublic(a) && !IPAddress.IsLoopback(a))
             .Select(address => (address, LocalPorts.Gossip, LocalPorts.Torrent)),
     ];
 
-    /// <summary>Sets the addresses of the announced name, and returns whether they changed.</summary>
+    /// <summary>Stores the resolved addresses of <c>--announce-host</c>, and returns whether they changed.</summary>
     public bool SetAnnouncedAddresses(IReadOnlyList<IPAddress> resolved)
     {
         // Keep the current address of a name that has several, whose order changes with each lookup.
@@ -110,7 +110,10 @@ internal sealed class AdvertisedEndpoints(
     private IReadOnlyList<IPAddress> ReadIPv6Addresses() =>
         options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
 
-    /// <summary>Adds the ports. IPv6 has no NAT, so its ports differ only if the owner means that address.</summary>
+    /// <summary>
+    /// Pairs an address with its external ports. IPv6 has no NAT, so an IPv6 address gets the listen ports; configured
+    /// ports override those only if it is the node's only address or that of <c>--announce-host</c>.
+    /// </summary>
     private OwnEndpoint WithOutsidePorts(IPAddress address, bool isOnly)
     {
         var (gossip, torrent) = !IsIPv6(address) ? OutsidePorts

@@ -74,8 +74,8 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     }
 
     /// <summary>
-    /// Stops counting a connection against its host's limit, though not against the total. For a member's tunnels,
-    /// which have a limit of their own and must not crowd out its gossip stream.
+    /// Exempts a connection from the per-host limit, but not from the total limit. Used for tunnels, which have their
+    /// own limit and must not use up the connections that the same peer needs for gossip.
     /// </summary>
     public void ExemptFromHostLimit(ConnectionContext connection)
     {

@@ -10,8 +10,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Follows DNS names as their addresses change: this node's announced host, the names given to <c>network join</c>,
-/// and those that connected members announce. A member's name is looked up only while that member is not connected.
+/// Periodically re-resolves DNS names: this node's <c>--announce-host</c>, the names given to <c>network join</c>, and
+/// those advertised by members. A member's name is resolved only while that member is not connected.
 /// </summary>
 internal sealed partial class HostNameResolver(
     DaemonOptions options, NodeStore store, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints,
@@ -19,7 +19,7 @@ internal sealed partial class HostNameResolver(
     ILogger<HostNameResolver> log)
     : BackgroundLoop(failure)
 {
-    /// <summary>Maximum number of stored names that the owner entered, and again of those members announced.</summary>
+    /// <summary>Maximum number of stored host names of each kind: user-entered and advertised by members.</summary>
     public const int MaxNames = 8;
 
     private const int MaxAddressesPerName = 4, DialRetriesPerLookup = 4;
@@ -87,7 +87,7 @@ internal sealed partial class HostNameResolver(
         return new Snapshot(core.Network, core.PublicIPv4, intervalMs, peers);
     }
 
-    /// <summary>Stores the names that connected members announce, because they must outlive the node records.</summary>
+    /// <summary>Saves connected members' host names, which are needed after their gossip records expire.</summary>
     private void LearnNames(Snapshot now)
     {
         // A loopback-only daemon looks up no name that its owner did not enter.

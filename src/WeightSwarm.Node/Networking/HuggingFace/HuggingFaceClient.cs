@@ -208,7 +208,7 @@ internal sealed class HuggingFaceClient : IDisposable
             // A mirror may pass on its upstream's link, with another host or without the mirror's path prefix. The
             // query alone selects the page.
             return next.Query.Length > 0 && HttpRedirectPolicy.Resolve(url, next.Query) is { } own ? own
-                : throw new JsonException("the link to the next page of the list selects no page");
+                : throw new JsonException("the link to the next page of the list has no usable query string");
         }
         return null;
     }

@@ -83,7 +83,7 @@ internal static class HuggingFaceJsonParser
         return [.. Read("branches"), .. Read("tags")];
     }
 
-    /// <summary>Reads the main branch from its description, for servers that do not list references.</summary>
+    /// <summary>Reads the main branch's commit from a model info response, for servers that list no Git refs.</summary>
     public static ImmutableArray<(GitRef Ref, string Commit)> ReadMainRef(JsonElement root) =>
         ReadString(root, "sha") is var commit && ModelName.IsCommit(commit)
             ? [(new GitRef(GitRef.Main, IsTag: false, 0), commit)] : [];

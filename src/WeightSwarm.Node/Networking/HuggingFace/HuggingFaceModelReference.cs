@@ -80,7 +80,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
         };
     }
 
-    /// <summary>The error for a single word that is neither a path nor, for the given reason, a hub's model.</summary>
+    /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
     public static ControlException CreateNoPathError(string word, string reason) => new(
         ControlExit.NotFound, "no-such-path",
         $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
@@ -108,7 +108,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
     private static HuggingFaceServer? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
-    /// <summary>Returns the server of a page's URL; null if it is no URL, or one that HF_ENDPOINT overrides.</summary>
+    /// <summary>Returns a model URL's server; null for a non-URL or Hugging Face (so HF_ENDPOINT applies).</summary>
     private static HuggingFaceServer? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             && !_publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)

@@ -14,7 +14,7 @@ internal sealed record ManifestFileQuery(int Key, Func<ManifestFile, bool> Match
     public static ManifestFileQuery ByName(string path) =>
         new(GetKey(path), file => GetName(file.Path).Equals(GetName(path), StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Returns the keys of the queries that match a file.</summary>
+    /// <summary>Returns a file's two index keys: one for searches by SHA-256 and one for searches by name.</summary>
     public static int[] GetKeys(ManifestFile file) => [GetKey(file.Sha256), GetKey(file.Path)];
 
     private static int GetKey(Hash256 sha256) => HashCode.Combine(sha256.High, sha256.Low);

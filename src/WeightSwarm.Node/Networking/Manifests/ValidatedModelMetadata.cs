@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo)
 {
-    /// <summary>Returns the metadata for long-term use, with its piece hashes left in the store.</summary>
+    /// <summary>Returns a copy that saves memory by leaving the piece hashes in the store, for long-term use.</summary>
     public ValidatedModelMetadata Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
 }

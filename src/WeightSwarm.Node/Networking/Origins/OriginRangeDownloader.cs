@@ -158,8 +158,8 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
     }
 
     /// <summary>
-    /// Requests a URL that may redirect. A hub may sign its redirect for the requested range alone, so its resolve URL
-    /// is first requested without one.
+    /// Requests a URL that may redirect. A Hugging Face <c>/resolve/</c> URL is first requested without a Range header,
+    /// because the signed redirect URL might otherwise be valid for that one range only.
     /// </summary>
     private async Task<HttpResponseMessage> ResolveAsync(
         DownloadOriginFileUrls files, int file, Uri url, ByteRange range, CancellationToken cancellation)

@@ -51,10 +51,10 @@ internal sealed class MonthlyTrafficCounter
             ?? new MonthlyTrafficState(new MonthTraffic(GetMonth(clock.Time.GetLocalNow()), 0, 0), null, 0);
     }
 
-    /// <summary>Raised on the caller of <see cref="Add"/> when its bytes take the total to the cap.</summary>
+    /// <summary>Raised synchronously by the call to <see cref="Add"/> that reaches the monthly traffic cap.</summary>
     public event Action? CapReached;
 
-    /// <summary>The cap in bytes set by command, which overrides the setting: 0 for none, null if unset.</summary>
+    /// <summary>The monthly cap in bytes set through the CLI, overriding the setting; 0: no cap, null: unset.</summary>
     public long? CommandedCap
     {
         get
@@ -141,7 +141,7 @@ internal sealed class MonthlyTrafficCounter
 
     private static int GetMonth(DateTimeOffset local) => local.Year * 12 + local.Month - 1;
 
-    /// <summary>Moves to the clock's month, then adds the bytes and the relay's. Returns the local time.</summary>
+    /// <summary>Handles a change of month, then counts the given and newly relayed bytes. Returns local time.</summary>
     private DateTimeOffset Update(long bytes)
     {
         var now = _clock.Time.GetLocalNow();

@@ -10,7 +10,7 @@ internal sealed class RelayStatistics
     /// <summary>Bytes forwarded since the daemon started.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>The number of open circuits.</summary>
+    /// <summary>The number of connections currently being relayed.</summary>
     public int Circuits
     {
         get => _circuits;

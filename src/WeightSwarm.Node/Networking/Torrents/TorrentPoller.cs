@@ -5,8 +5,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Polls the progress of the only download in a temporary torrent engine, and consumes its events. The file in a fatal
-/// torrent error is empty if it is not known.
+/// Polls the progress of the only download in a temporary torrent engine, and consumes its events. A fatal torrent
+/// error is passed to <c>createError</c>, with an empty file name if the file is unknown.
 /// </summary>
 internal sealed class TorrentPoller
 {
@@ -30,7 +30,7 @@ internal sealed class TorrentPoller
     public IAsyncEnumerable<TorrentStatus> PollAsync(string key, TimeSpan interval, CancellationToken cancellation) =>
         PollAsync(key, interval, IsComplete, cancellation);
 
-    /// <summary>Yields the torrent's status at each interval, ending after the one that is the last.</summary>
+    /// <summary>Yields the torrent's status at each interval, until one satisfies <paramref name="isLast"/>.</summary>
     /// <exception cref="TorrentEngineException">The torrent is no longer in the engine.</exception>
     public async IAsyncEnumerable<TorrentStatus> PollAsync(
         string key, TimeSpan interval, Func<TorrentStatus, bool> isLast,

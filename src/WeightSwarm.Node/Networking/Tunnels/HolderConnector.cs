@@ -11,9 +11,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Connects a download to a model's holders, cheapest path first. It dials them; it asks those behind NAT to dial back,
-/// which also punches a hole for uTP if both routers keep their ports; and if no data arrives, it opens tunnels. A
-/// tunnel is closed as soon as its holder is connected directly. Thread-safe, but each download has one caller.
+/// Connects a download to the nodes that store the model, trying the cheapest method first: a direct connection; asking
+/// nodes behind NAT to connect back (which also hole-punches uTP if both NATs preserve ports); then tunnels, if no data
+/// arrives. A tunnel is closed once its node is connected directly. Thread-safe, with one caller per download.
 /// </summary>
 internal sealed class HolderConnector(
     DaemonOptions options, SwarmCoreWorkQueue inbox, NatConnectBackRequester connectBack, PeerConnector peers,

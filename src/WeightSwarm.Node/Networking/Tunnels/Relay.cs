@@ -10,8 +10,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Joins two members that cannot reach each other. Both connect to this node, so it never dials an address on anyone's
-/// behalf. It forwards encrypted bytes, within its own rate limit and its share of the owner's limits. Thread-safe.
+/// Forwards encrypted traffic between two members that cannot reach each other. Both connect to this node, so it never
+/// dials on another's behalf. Obeys its own rate limit and its share of the node's rate limits. Thread-safe.
 /// </summary>
 internal sealed class Relay(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, GossipAdmissionControl gate,
@@ -68,7 +68,7 @@ internal sealed class Relay(
         return null;
     }
 
-    /// <summary>Updates the circuits' priorities, and closes those that may no longer be relayed.</summary>
+    /// <summary>Updates the priority of each relayed connection, and closes those that are no longer allowed.</summary>
     public async Task ReviewAsync(CancellationToken cancellation)
     {
         foreach (var circuit in _circuits.Keys)
@@ -101,7 +101,7 @@ internal sealed class Relay(
         statistics.AddBytes(bytes);
     }
 
-    /// <summary>Holds a share of the owner's rate limits only while a circuit is open.</summary>
+    /// <summary>Keeps the relay registered with the bandwidth limiter only while it has open connections.</summary>
     private async Task OnCircuitsChangedAsync()
     {
         await _joinLock.WaitAsync();

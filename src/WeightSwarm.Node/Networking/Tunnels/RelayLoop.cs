@@ -8,8 +8,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Keeps this node's relay offer in line with its settings, pauses and reachability. A node behind NAT instead keeps a
-/// stream open to its own relay, through which others reach it.
+/// Updates whether this node offers to relay traffic as its settings, pause state and reachability change. A node
+/// behind NAT instead stays connected to the relay through which other nodes reach it.
 /// </summary>
 internal sealed class RelayLoop(
     RelayPolicy policy, LiveSettings settings, SwarmCoreWorkQueue inbox, Relay relay,

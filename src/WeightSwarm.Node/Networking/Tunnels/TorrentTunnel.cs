@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Presents a holder to the torrent engine as a loopback address that accepts one connection. The tunnel is opened only
-/// when the engine connects.
+/// A loopback listener that accepts one connection from the torrent engine and tunnels it to a remote peer. The tunnel
+/// is opened only when the engine connects.
 /// </summary>
 internal sealed class TorrentTunnel : IDisposable
 {

@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>The called end of a tunnel: connects a member to this node's gossip or to its torrent engine.</summary>
+/// <summary>Accepts incoming tunnels, and connects each to this node's gossip service or torrent engine.</summary>
 internal sealed partial class TunnelAcceptor(
     DaemonOptions options, TunnelTransport transport, GossipStreamTable sessions, TorrentEngineHost engine,
     IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
@@ -16,7 +16,7 @@ internal sealed partial class TunnelAcceptor(
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
     private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
 
-    /// <summary>Answers a peer's offer in the background, by connecting to that peer.</summary>
+    /// <summary>Connects back, in the background, to a peer that has requested a tunnel over gossip.</summary>
     public void OnOffer(NodeId peer, TunnelOffer offer)
     {
         if (offer.Ticket.Length == TunnelRendezvous.TicketBytes && !options.IsLoopbackOnly)

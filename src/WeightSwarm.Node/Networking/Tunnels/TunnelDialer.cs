@@ -12,8 +12,8 @@ internal sealed partial class TunnelDialer(
     private const int MaxRelaysTried = 3;
 
     /// <summary>
-    /// Returns the nodes at whose gossip port a tunnel to the target can be made, best first: the target and this
-    /// node, then relays. The first two apply only to model data, since a direct gossip stream needs no tunnel.
+    /// Returns the nodes through which a tunnel to the target can be opened, best first: the target itself or this node
+    /// (the target connects back), then relays. Gossip uses only relays, since a direct stream needs no tunnel.
     /// </summary>
     public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
     {

@@ -8,8 +8,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Dispatches tunnel connections on the gossip port: a peer that answers a ticket, a member that wants this node, or a
-/// member that wants another one through the relay.
+/// Dispatches incoming tunnel connections on the gossip port. Each is a peer connecting back at this node's request, a
+/// tunnel that ends at this node, or a request to be relayed to another member.
 /// </summary>
 internal sealed partial class TunnelListener(
     NodeKey key, TunnelTransport transport, TunnelRendezvous rendezvous, TunnelAcceptor acceptor, Relay relay,

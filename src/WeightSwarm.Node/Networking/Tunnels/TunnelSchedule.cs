@@ -30,7 +30,7 @@ internal sealed class TunnelSchedule
         (_received, _done, UpdatedMs) = (received, done, nowMs);
     }
 
-    /// <summary>Whether to open a tunnel to a holder whose direct path has had <paramref name="graceMs"/>.</summary>
+    /// <summary>Whether to open a tunnel: no data for <paramref name="graceMs"/>, and any backoff has ended.</summary>
     public bool IsDue(long graceMs) => UpdatedMs - _quietSinceMs >= graceMs && UpdatedMs >= _retryAtMs;
 
     /// <summary>Records that tunnels were opened.</summary>

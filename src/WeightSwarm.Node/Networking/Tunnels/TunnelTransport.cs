@@ -9,9 +9,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Makes a tunnel's two layers of mutual TLS 1.3: the connection to a member's gossip port, and the end-to-end layer
-/// inside it, which a relay can neither read nor alter. Failures throw what <see cref="StreamSplice.IsDisconnect"/>
-/// accepts.
+/// Sets up a tunnel's two layers of mutual TLS 1.3: the connection to a member's gossip port, and the end-to-end layer
+/// inside it, which a relay can neither read nor alter. On failure, throws an exception for which
+/// <see cref="StreamSplice.IsDisconnect"/> returns true.
 /// </summary>
 internal sealed class TunnelTransport(
     X509Certificate2 certificate, GossipAdmissionControl gate, BoundConnector connector, SwarmCoreWorkQueue inbox)
