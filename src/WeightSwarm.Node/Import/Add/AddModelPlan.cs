@@ -27,7 +27,7 @@ internal sealed record AddModelPlan(
     /// </summary>
     public CommitCoverage Extent { get; init; }
 
-    /// <summary>The branches, tags and former name that the hub or its local cache gives for this commit.</summary>
+    /// <summary>The commit's branches and tags and the model's former name, from Hugging Face or its cache.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>

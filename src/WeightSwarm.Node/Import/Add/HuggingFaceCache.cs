@@ -71,8 +71,8 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Returns the branches and tags of a snapshot's commit; none for any other path. Each is dated by its file, so an
-    /// old cache does not override what the hub has said since.
+    /// Returns the branches and tags that point at a cache snapshot's commit; none if the path is not a snapshot. Each
+    /// has its ref file's modification time, so a stale cache does not override newer data from Hugging Face.
     /// </summary>
     public static ModelAliases ReadRefs(string path, string commit)
     {

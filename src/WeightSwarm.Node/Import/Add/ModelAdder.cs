@@ -45,7 +45,7 @@ internal sealed record AddModelRequest(
     /// </summary>
     public CommitCoverage Extent { get; init; }
 
-    /// <summary>The hub's description of a downloaded model; null if the files did not come from a hub.</summary>
+    /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     public HuggingFaceModel? HubModel { get; init; }
 
     /// <summary>
@@ -214,7 +214,7 @@ internal sealed class ModelAdder(
         return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
     }
 
-    /// <summary>Records the aliases of the added files on the entry that already has these files.</summary>
+    /// <summary>Records the model's branches, tags and other names on the existing entry with the same files.</summary>
     private async Task<Entry> RecordAliasesAsync(PendingModelAdd add, Entry entry, CancellationToken cancellation)
     {
         var (request, aliases) = (add.Request, GetAliases(add));
@@ -244,7 +244,7 @@ internal sealed class ModelAdder(
         entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
-                .Select(other => $"the former name {other} does not count: it is outside this curator's scope"));
+                .Select(other => $"the former name {other} is ignored: it is outside this curator's scope"));
         if (extent == CommitCoverage.Unconfirmed)
             notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");

@@ -47,7 +47,7 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
         }
     }
 
-    /// <summary>Detects the name from the real folder, or else from the link that led to it.</summary>
+    /// <summary>Detects the model's name from the symlink-resolved path, or else from the path as given.</summary>
     private static string DetectName(string real, string path)
     {
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));

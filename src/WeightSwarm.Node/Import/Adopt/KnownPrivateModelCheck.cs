@@ -8,7 +8,7 @@ using SurveyRequest = WeightSwarm.V1.SurveyRequest;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>The result of checking a model's source.</summary>
+/// <summary>Whether a local model is known not to be public, and its licence on Hugging Face.</summary>
 /// <param name="PrivateReason">Why the model is not public, as a phrase to follow its name; may be empty.</param>
 /// <param name="Licence">The SPDX identifier that Hugging Face gives for the model's commit; may be empty.</param>
 internal sealed record ModelAccess(string PrivateReason = "", string Licence = "");

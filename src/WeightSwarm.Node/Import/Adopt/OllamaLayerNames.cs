@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Maps the kinds of Ollama's layers to the file names of an adopted model, and back. The names are part of the
+/// Maps Ollama layer types to the file names under which the layers are shared, and back. The names are part of the
 /// info-hash, so they must not change.
 /// </summary>
 internal static class OllamaLayerNames
@@ -22,7 +22,7 @@ internal static class OllamaLayerNames
     /// <summary>Returns the file name for a kind of layer; null if the kind is unknown.</summary>
     public static string? GetFileName(string kind) => Array.Find(_layers, layer => layer.Kind == kind).File;
 
-    /// <summary>Returns the name of the second or a later file of one kind, as in LICENSE-2.</summary>
+    /// <summary>Numbers a file name, as in LICENSE-2, for models with several layers of the same type.</summary>
     public static string AddNumber(string path, int number) =>
         $"{Path.GetFileNameWithoutExtension(path)}-{number}{Path.GetExtension(path)}";
 
@@ -30,7 +30,7 @@ internal static class OllamaLayerNames
     public static bool IsText(string kind) =>
         kind is not (Weights or Projector or Adapter) && GetFileName(kind) is not null;
 
-    /// <summary>Lists the kinds and paths of the layers among an adopted model's files, in manifest order.</summary>
+    /// <summary>Returns the layer type and path of each file that is an Ollama layer, in manifest order.</summary>
     public static IEnumerable<(string Kind, string Path)> ListLayers(IReadOnlyCollection<string> paths) =>
         _layers.SelectMany(layer => Enumerable.Range(1, paths.Count)
             .Select(number => number == 1 ? layer.File : AddNumber(layer.File, number))

@@ -7,13 +7,13 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Keeps the name, template and parameters of adopted Ollama models that are catalogued as Hugging Face files, and so
-/// without them. They stay on this node, in one file per model name and GGUF file: different models can
-/// have the same weights.
+/// Stores the Ollama settings (name, template, parameters) of models that were imported from Ollama but catalogued as
+/// Hugging Face files, which lack those settings. They are stored on this node only, in one file per model name and
+/// GGUF file, because different models can have the same weights.
 /// </summary>
 internal static class OllamaSetupStore
 {
-    /// <summary>Stores a setup, replacing any other for its model and weights. Ignores an invalid one.</summary>
+    /// <summary>Saves Ollama settings, replacing any for the same model and weights. Ignores invalid ones.</summary>
     public static void Save(StateFolder state, OllamaSetupInfo setup)
     {
         if (!Hash256.TryParseHex(setup.WeightsSha256, out var weights)
@@ -24,12 +24,12 @@ internal static class OllamaSetupStore
         AtomicFile.Write(path, setup.ToByteArray(), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
     }
 
-    /// <summary>Returns the setup that others may see for ORG/MODEL and the SHA-256 of its weights, or null.</summary>
+    /// <summary>Returns Ollama settings by ORG/MODEL and weights' SHA-256; null if missing or not public.</summary>
     public static OllamaSetupInfo? Find(StateFolder state, string model, Hash256 weights) =>
         FindForOwner(state, model, weights) is { } setup && OllamaModelName.Parse(setup.Name) is { IsPublic: true }
             ? setup : null;
 
-    /// <summary>Returns the setup even if it is from a private registry; null if it is missing or damaged.</summary>
+    /// <summary>Returns a model's Ollama settings, even from a private registry; null if missing or damaged.</summary>
     public static OllamaSetupInfo? FindForOwner(StateFolder state, string model, Hash256 weights)
     {
         try

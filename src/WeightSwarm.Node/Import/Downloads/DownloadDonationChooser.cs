@@ -6,10 +6,10 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Chooses the donation that a model is downloaded to.</summary>
+/// <summary>Chooses the donated folder that a model is downloaded to.</summary>
 internal sealed class DownloadDonationChooser(DonationLedger ledger, IdenticalFileFinder identical)
 {
-    /// <summary>Returns the donation for a job; <paramref name="earlier"/> is the one that it last used.</summary>
+    /// <summary>Chooses a job's donated folder, preferring the one it last used (<paramref name="earlier"/>).</summary>
     /// <exception cref="ControlException">No donation has enough free space.</exception>
     public Donation Choose(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
     {
@@ -35,7 +35,7 @@ internal sealed class DownloadDonationChooser(DonationLedger ledger, IdenticalFi
                 + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
-    /// <summary>Returns a donation's free bytes, including those that evicting its reader cache would free.</summary>
+    /// <summary>Returns a donated folder's free bytes, plus the bytes of cached data that can be evicted.</summary>
     private long GetRoom(DonatedFolderStatus status) =>
         status.AvailableBytes + ledger.Cache.GetBytes(status.Donation.Id);
 

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A running or finished download, or a lookup that precedes one. Can be read from any thread.</summary>
+/// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
 internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -20,7 +20,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : 
 
     public DownloadJobProgress Progress { get; } = new();
 
-    /// <summary>Whether this is the lookup for a preview, which is not stored and never leads to a download.</summary>
+    /// <summary>Whether the job only fetches metadata to preview an <c>add</c>. Such a job is not persisted.</summary>
     public bool IsPreview { get; init; }
 
     /// <summary>Completes when the job succeeds, or fails with the reason.</summary>
@@ -29,15 +29,15 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : 
     /// <summary>The model that a download has added; null until then.</summary>
     public AddModelResult? Added { get; set; }
 
-    /// <summary>The result of a lookup; null until it succeeds.</summary>
+    /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
     public HubLookupResult? Found { get; set; }
 
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>The hub and the means to reach it. A later <c>add</c> can replace them. Unused for a torrent.</summary>
+    /// <summary>The download server, token and proxy. A later <c>add</c> can replace them. Not for torrents.</summary>
     public HubAccess Access => _access;
 
-    /// <summary>Cancelled when <see cref="Access"/> is next replaced. Read this first.</summary>
+    /// <summary>Cancelled when <see cref="Access"/> is replaced. Read before that property to avoid a race.</summary>
     public CancellationToken AccessChanged => _accessChanged.Token;
 
     public bool NeedsToken { get; set; }
@@ -46,8 +46,8 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : 
     public bool IsTokenRejected { get; set; }
 
     /// <summary>
-    /// The bytes written so far of each unfinished range, so that a pause or a change of hub loses none. They are not
-    /// flushed, so this is not stored.
+    /// The number of bytes written to each unfinished range, so that a pause or a change of server loses no progress.
+    /// Not persisted, because those bytes have not been flushed to disk.
     /// </summary>
     public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
 

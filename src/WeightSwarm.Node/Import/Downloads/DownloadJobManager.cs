@@ -61,7 +61,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             options, store, ledger, origins, adder, torrents, identical, bandwidth, traffic, clock);
     }
 
-    /// <summary>The entry point for adding a model from a hub.</summary>
+    /// <summary>The entry point for adding a model from Hugging Face or a mirror.</summary>
     internal HubLookupRunner Lookups { get; }
 
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
@@ -161,7 +161,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         if (disposing) _slots.Dispose();
     }
 
-    /// <summary>Starts a lookup job, or returns the one that an identical command has started.</summary>
+    /// <summary>Starts a job that fetches a model's metadata, or returns an identical job that is running.</summary>
     internal async Task<DownloadJob> StartLookupAsync(
         StoredDownloadJob wanted, HubAccess access, bool isPreview, Func<DownloadJob, CancellationToken, Task> work,
         CancellationToken cancellation)
@@ -181,7 +181,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>
-    /// Starts a download, or returns the job that is already doing so. It replaces <paramref name="lookup"/>, if any.
+    /// Starts a download job or returns the running one. Removes the metadata job <paramref name="lookup"/>, if any.
     /// </summary>
     internal async Task<DownloadJob> StartAsync(
         StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
@@ -333,8 +333,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>
-    /// Runs a job unless the node is paused. A pause interrupts it like a shutdown, until resumed. So does a change of
-    /// its hub, token or proxy.
+    /// Runs a job while the node is not paused. A pause interrupts the job until the node resumes. A change of server,
+    /// token or proxy also interrupts the job, which then continues with the new values.
     /// </summary>
     private async Task<AddModelResult> RunUnlessPausedAsync(DownloadJob job, CancellationToken cancellation)
     {

@@ -28,7 +28,7 @@ internal sealed class DownloadJobRunner(
 
     /// <summary>
     /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
-    /// days. The caller must cancel the wait and call again when the job's access changes.
+    /// days. The caller must cancel the wait and call again when the job's server, token or proxy changes.
     /// </summary>
     /// <exception cref="ControlException">The job's donation no longer exists.</exception>
     public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
@@ -230,7 +230,7 @@ internal sealed class DownloadJobRunner(
             var hasCache = ledger.Cache.GetBytes(job.Stored.Donation) > 0;
             job.Progress.SetWaiting(
                 $"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space"
-                + (hasCache ? "; cached parts make room once other nodes have proved that they have them" : ""));
+                + (hasCache ? "; cached parts will be evicted once other nodes prove that they store them" : ""));
             if (hasCache) ledger.Cache.Request(job.Stored.Donation, bytes);
             await (hasCache ? Task.Delay(_evictionInterval, clock.Time, cancellation) : DelayAsync(cancellation));
         }

@@ -20,7 +20,7 @@ internal sealed class GitCommitCatalogueMatcher(
 {
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
-    /// <summary>Records in the plan the catalogue entry with all the planned files, and those lacking some.</summary>
+    /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
@@ -74,8 +74,8 @@ internal sealed class GitCommitCatalogueMatcher(
     }
 
     /// <summary>
-    /// Records the plan's aliases after its download, which another command may have started. If known,
-    /// <paramref name="added"/> is the resulting entry, which may have the same files under another commit.
+    /// Records a model's branches, tags and former names after its download, which another command may have started.
+    /// <paramref name="added"/> is the resulting entry, if known; it may list the same files under another commit.
     /// </summary>
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CancellationToken cancellation, Entry? added = null)

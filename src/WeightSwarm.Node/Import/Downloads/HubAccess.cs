@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The hub that a job downloads from, and the means to reach it. Never stored or shown in full.</summary>
+/// <summary>A download job's Hugging Face server, token and proxy. The secrets are never stored or shown.</summary>
 /// <param name="Hub">The hub's URL without a trailing slash.</param>
 /// <param name="Token">The access token for this hub; may be empty.</param>
 /// <param name="Proxy">The proxy variables of the command that started the job.</param>
@@ -14,6 +14,6 @@ internal sealed record HubAccess(string Hub, string Token, ProxyVariables Proxy)
 
     public HuggingFaceServer Server => new(new Uri(Hub + "/"));
 
-    /// <summary>Returns only the hub, because the default method would print the access token.</summary>
+    /// <summary>Returns only the server's URL, because the default method would print the access token.</summary>
     public override string ToString() => Hub;
 }

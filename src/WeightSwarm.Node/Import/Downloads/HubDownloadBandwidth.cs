@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.Tunnels;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Keeps one download from a hub within its share of the rate limits, and counts it. Thread-safe.</summary>
+/// <summary>Meters a Hugging Face download and limits it to its share of the rate limits. Thread-safe.</summary>
 internal sealed class HubDownloadBandwidth(Action<long> onCounted, TimeProvider time) : IBandwidthConsumer
 {
     // Small steps keep the measured rate steady at a low limit, and let the connections take turns.

@@ -5,14 +5,14 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Looks a model up on a hub and starts its download. The lookup normally runs within the command's call. If the hub's
-/// rate limit applies, which lasts minutes, it becomes a job, and the download later takes over that job's number.
+/// Fetches a model's metadata from Hugging Face or a mirror and starts the download. The lookup normally runs inline.
+/// If it is rate-limited, which lasts minutes, it becomes a background job whose number the download later reuses.
 /// </summary>
 internal sealed class HubLookupRunner(
     DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadDonationChooser donations,
     GitCommitCatalogueMatcher commits, SwarmCoreWorkQueue inbox, Clock clock)
 {
-    /// <summary>Looks a model up without starting a download. Cancelling the call ends its job, if any.</summary>
+    /// <summary>Fetches a model's metadata only. Cancellation also stops the background lookup job, if any.</summary>
     /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
     internal async Task<(HuggingFaceAddPlan Plan, RelatedModels Related)> PreviewAsync(
         HuggingFaceAddRequest request, CancellationToken cancellation)
@@ -40,8 +40,8 @@ internal sealed class HubLookupRunner(
     }
 
     /// <summary>
-    /// Looks a model up and starts its download, unless it is already preserved. If the lookup becomes a job,
-    /// <paramref name="watch"/> is called to report on it until it ends; cancelling the call does not stop it.
+    /// Fetches a model's metadata and starts the download, unless the network already stores the model. A rate-limited
+    /// lookup becomes a background job, which survives cancellation; <paramref name="watch"/> reports its progress.
     /// </summary>
     /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
     internal async Task<HubLookupResult> AddAsync(
@@ -108,7 +108,7 @@ internal sealed class HubLookupRunner(
             wanted, access, isPreview, (job, ended) => RunLookupAsync(job, request, wait, ended), cancellation);
     }
 
-    /// <summary>Removes the lookup jobs that a repeated command replaces, for example with another mirror.</summary>
+    /// <summary>Removes the earlier metadata jobs of a repeated <c>add</c>, which may name another mirror.</summary>
     private async Task RemoveLookupsAsync(HuggingFaceAddRequest request, DownloadJob? keep)
     {
         var earlier = jobs.List().Where(job => !job.IsPreview && (keep is null || job.Number < keep.Number));
@@ -161,7 +161,7 @@ internal sealed class HubLookupRunner(
         }
     }
 
-    /// <summary>Ends a lookup that would have to wait within the command's call.</summary>
+    /// <summary>Thrown when an inline metadata lookup is rate-limited and must become a background job.</summary>
     private sealed class HubRateLimitException(TimeSpan wait) : Exception("the hub's rate limit is reached")
     {
         public TimeSpan Wait => wait;

@@ -47,7 +47,7 @@ internal sealed record HuggingFaceAddPlan(
         // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
         var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
         if (modelFiles.Length < model.Files.Length)
-            notes.Add("left out, as for any folder: " + FormatNames(model.Files.Except(modelFiles)));
+            notes.Add("left out by default: " + FormatNames(model.Files.Except(modelFiles)));
         var wanted = SelectFiles(request, choice, modelFiles);
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))

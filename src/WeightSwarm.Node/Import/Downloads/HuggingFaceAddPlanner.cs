@@ -7,16 +7,16 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A model that was looked up on a hub.</summary>
+/// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
 /// <param name="Plan">The files to add.</param>
-/// <param name="Access">The means that reached the hub; without the token if the hub rejected it.</param>
+/// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
 internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubAccess Access)
 {
     /// <summary>The job that downloads the model; null for a preview, or if the model is already preserved.</summary>
     public DownloadJob? Download { get; init; }
 }
 
-/// <summary>Queries a hub and plans which of a model's files to add. Downloads no weights.</summary>
+/// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 internal sealed class HuggingFaceAddPlanner(
     DaemonOptions options, LocalHttpPort web, DownloadOriginTracker origins, GitCommitCatalogueMatcher commits,
     ModelAdder adder, Clock clock)
@@ -61,8 +61,8 @@ internal sealed class HuggingFaceAddPlanner(
     }
 
     /// <summary>
-    /// A hub describes a gated model to everyone, and refuses only its files. The model card and licence are public, so
-    /// this asks for the largest file.
+    /// Checks that the user has accepted a gated model's terms, by requesting its largest file. The metadata, model
+    /// card and licence are public, so access to them proves nothing.
     /// </summary>
     private static async Task CheckTermsAcceptedAsync(
         HuggingFaceClient client, HuggingFaceAddPlan plan, CancellationToken cancellation)

@@ -16,7 +16,7 @@ internal sealed record HuggingFaceAddRequest(
     string Model, string Revision, string Hub, string Endpoint, IReadOnlyCollection<string> Files, string Licence,
     int Copies, bool Force, string Token)
 {
-    /// <summary>The proxy variables of the command.</summary>
+    /// <summary>The proxy environment variables (such as HTTPS_PROXY) of the user's <c>add</c> command.</summary>
     public ProxyVariables Proxy { get; init; } = ProxyVariables.None;
 
     /// <summary>Returns only the model name, because the default method would print the access token.</summary>

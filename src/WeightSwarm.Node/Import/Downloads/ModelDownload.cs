@@ -71,7 +71,7 @@ internal sealed class ModelDownload(
     private static ByteRange GetRange(int range, long bytes) =>
         new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);
 
-    /// <summary>Returns the end of a range that has not been written yet.</summary>
+    /// <summary>Returns the part of a file's byte range that has not been written yet.</summary>
     private ByteRange GetRemainder(int file, int range)
     {
         var all = GetRange(range, model.Files[file].Bytes);
@@ -122,7 +122,7 @@ internal sealed class ModelDownload(
         }
     }
 
-    /// <summary>Writes those of the bytes that are still missing, and logs each range that they complete.</summary>
+    /// <summary>Writes received bytes, skipping any already written. Flushes and logs each completed range.</summary>
     private async ValueTask WriteAsync(
         int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, SpaceReservation reservation,
         CancellationToken cancellation)

@@ -31,12 +31,12 @@ internal sealed record StoredDownloadJob(
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
-    /// <summary>The proxy variables of the command, without credentials; null if it had none.</summary>
+    /// <summary>The <c>add</c> command's proxy environment variables, without credentials; null if none.</summary>
     public ProxyVariables? Proxy { get; init; }
 
     /// <summary>
-    /// The command's arguments if this job only looks the model up; null for a download. A lookup has no donation or
-    /// size, and its model and revision are those that the user wrote.
+    /// The <c>add</c> command's arguments if this job only fetches metadata; null for a download. Such a job has no
+    /// donated folder or size, and its model and revision are as the user typed them.
     /// </summary>
     public StoredHubLookup? Lookup { get; init; }
 
@@ -53,7 +53,7 @@ internal sealed record StoredDownloadJob(
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
         ModelDownloadFolder.For(donation, ParseName(), Key);
 
-    /// <summary>Whether two jobs download the same thing, from whichever hub.</summary>
+    /// <summary>Whether two jobs download the same model revision or torrent, regardless of the server.</summary>
     public bool IsSame(StoredDownloadJob other) =>
         Lookup is null && other.Lookup is null && Model == other.Model && IsTorrent == other.IsTorrent
             && Key == other.Key;

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The arguments of an <c>add</c> whose model is not yet looked up, because of a hub's rate limit.</summary>
+/// <summary>The saved arguments of an <c>add</c> whose metadata lookup is delayed by the server's rate limit.</summary>
 /// <param name="Model">The name or URL as the user wrote it.</param>
 /// <param name="Revision">The value of <c>--revision</c>; may be empty.</param>
 /// <param name="Files">Patterns of the files to download; empty for all files.</param>

@@ -13,7 +13,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     /// <summary>Whether the file is in the model only because the owner included it explicitly.</summary>
     public bool IsIncluded { get; init; }
 
-    /// <summary>Describes a secret that is kept because a hub has already published the file; otherwise null.</summary>
+    /// <summary>Describes a secret in a file that is kept because it is already public; otherwise null.</summary>
     public string? PublishedSecret { get; init; }
 
     public long Bytes => Stamp.Bytes;
