@@ -19,8 +19,8 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
-    /// Writes a catalogue entry. An already catalogued model keeps its original date, and so its place in the order in
-    /// which models are charged to the size budget of the curator (the key that adds them).
+    /// Writes a catalogue entry. A model that is already listed keeps its original date, because models are charged to
+    /// the signing key's size budget in date order.
     /// </summary>
     public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,

@@ -9,8 +9,8 @@ internal sealed class ModelAliasRecorder(
     CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
-    /// Re-signs this node's entry with the aliases, if they change what a name refers to. Returns the current entry and
-    /// a note for the user, which is empty unless a requested alias could not be recorded.
+    /// Adds aliases (branches, tags, former names) to a catalogue entry and re-signs it, if any is new. Returns the
+    /// current entry and a note for the user, which is empty unless a requested alias could not be recorded.
     /// </summary>
     /// <param name="entry">The catalogued entry.</param>
     /// <param name="seen">The aliases to add.</param>
@@ -36,8 +36,8 @@ internal sealed class ModelAliasRecorder(
     }
 
     /// <summary>
-    /// Records the aliases of a download on the entry that has the same files, possibly under another commit. Returns
-    /// the current entry.
+    /// Adds a downloaded commit's branches, tags and former names to the catalogue entry that has the same files,
+    /// possibly under another commit. Returns the current entry.
     /// </summary>
     public async Task<Entry> RecordSameFilesAsync(
         Entry entry, string commit, ModelAliases seen, CancellationToken cancellation)
@@ -49,8 +49,8 @@ internal sealed class ModelAliasRecorder(
     }
 
     /// <summary>
-    /// Whether an entry may take the references of a commit that has its files. A reference also leads to the other
-    /// entries of the entry's own commit, whose further files may have changed between the two commits.
+    /// Whether the branches and tags of a commit with the same files may be recorded on a catalogue entry. They would
+    /// also resolve to the other entries of that entry's commit, whose files may differ between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
         entry.Extent == CommitCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
@@ -59,9 +59,7 @@ internal sealed class ModelAliasRecorder(
     private static string FormatNote(string name) =>
         $"the name {name} was not recorded: only the founder or the curator who added the model can do that";
 
-    /// <summary>
-    /// Returns whether any alias is new, and one name that does not lead to the entry yet, if there is any.
-    /// </summary>
+    /// <summary>Returns whether any alias is new, and a name (if any) that does not resolve to the entry yet.</summary>
     private static (bool IsNew, string? Unknown) Compare(SwarmCore core, Entry entry, ModelAliases seen)
     {
         if (core.View?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);

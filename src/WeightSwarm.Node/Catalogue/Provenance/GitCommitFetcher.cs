@@ -12,7 +12,7 @@ internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPA
     /// <summary>Opens git's connections if the daemon is bound to an interface; null lets git connect.</summary>
     public BoundConnector? Connector { get; init; }
 
-    /// <summary>The proxy that leads to the server; null for none. Requires <see cref="Connector"/>.</summary>
+    /// <summary>The proxy used to reach the Git server; null for none. Requires <see cref="Connector"/>.</summary>
     public ProxyServer? Proxy { get; init; }
 }
 

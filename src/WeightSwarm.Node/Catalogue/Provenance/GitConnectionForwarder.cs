@@ -122,7 +122,7 @@ internal sealed class GitConnectionForwarder : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads the header, the user id and, if the address is 0.0.0.x, the host name.</summary>
+    /// <summary>Skips a SOCKS4a request: its header, user id and, if the address is 0.0.0.x, host name.</summary>
     private static async Task SkipRequestAsync(NetworkStream client, CancellationToken stopping)
     {
         var (header, next) = (new byte[HeaderBytes], new byte[1]);
