@@ -9,8 +9,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// Joins the network of the invite in the daemon's environment at startup. It never leaves a network, and does not
-/// rejoin one that the owner has left. Joining needs no member to be online, because the core keeps dialling.
+/// At startup, joins the network whose invite is set in an environment variable. Never leaves a network, and does not
+/// rejoin one that the owner has left. No member needs to be online, because the node keeps trying to connect.
 /// </summary>
 internal sealed partial class ConfiguredInviteJoiner(
     NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmCoreWorkQueue inbox,
@@ -83,7 +83,7 @@ internal sealed partial class ConfiguredInviteJoiner(
     private partial void LogJoined(string variable);
 
     [LoggerMessage(2221, LogLevel.Information,
-        "Ignoring {Variable}, because this node has left that network; `weightswarm network join INVITE` returns")]
+        "Ignoring {Variable}, because this node has left that network; rejoin with `weightswarm network join INVITE`")]
     private partial void LogLeft(string variable);
 
     [LoggerMessage(2222, LogLevel.Warning, "{Problem}")]

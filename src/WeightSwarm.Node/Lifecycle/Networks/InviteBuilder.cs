@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
-/// <summary>An invite, and what its sender should know about it.</summary>
+/// <summary>A network invite, with an optional host name and a reachability warning to show to the user.</summary>
 /// <param name="Invite">The invite.</param>
 /// <param name="At">The announced name for <c>network join --at</c>, which an invite cannot contain; or null.</param>
 /// <param name="Warning">Why the invite may not work from another location; empty if there is no reason.</param>
@@ -34,8 +34,8 @@ internal sealed class InviteBuilder(
     }
 
     /// <summary>
-    /// Fills an invite with this node's public addresses, other members' addresses and this node's private ones in
-    /// turn, so that no kind crowds out another. Public addresses come first in the result.
+    /// Selects an invite's addresses round-robin from this node's public addresses, other members' addresses and this
+    /// node's private ones, so that each group is represented. Public addresses come first in the result.
     /// </summary>
     internal static ImmutableArray<IPEndPoint> Combine(IEnumerable<IPEndPoint> own, IEnumerable<IPEndPoint> members)
     {
