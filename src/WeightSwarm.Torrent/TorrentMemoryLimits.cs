@@ -1,21 +1,21 @@
 namespace WeightSwarm.Torrent;
 
 /// <summary>
-/// When the engine loads and unloads a <see cref="StoredTorrent"/>. Sizes are estimates of the memory of loaded
-/// torrents, about 80 bytes per piece, without the Merkle trees of downloads. Immutable.
+/// Limits that control when the engine loads and unloads a <see cref="StoredTorrent"/>. Sizes are the estimated memory
+/// of loaded torrents, about 80 bytes per piece, excluding the Merkle trees of downloads. Immutable.
 /// </summary>
 public sealed record TorrentMemoryLimits
 {
     /// <summary>If all torrents together need no more than this, they all stay loaded.</summary>
     public long KeepAllBytes { get; init; } = 8 << 20;
 
-    /// <summary>Above this, torrents are unloaded after the shorter timeouts.</summary>
+    /// <summary>The memory use above which idle torrents are unloaded sooner; see <see cref="IdleTimeout"/>.</summary>
     public long SoftBytes { get; init; } = 24 << 20;
 
-    /// <summary>At this size of the torrents that one address has asked for, it gets no more.</summary>
+    /// <summary>The memory limit for the torrents that are loaded at the request of a single IP address.</summary>
     public long PerAddressBytes { get; init; } = 40 << 20;
 
-    /// <summary>At this size, no more torrents are loaded for peers. Those with pieces to fetch always are.</summary>
+    /// <summary>The memory use at which no more torrents are loaded for peers. Downloads are always loaded.</summary>
     public long HardBytes { get; init; } = 64 << 20;
 
     /// <summary>
@@ -24,10 +24,10 @@ public sealed record TorrentMemoryLimits
     /// </summary>
     public long TreeBytes { get; init; } = 288 << 20;
 
-    /// <summary>Trees up to this size, which is that of a 1 GiB file, never wait.</summary>
+    /// <summary>Merkle trees up to this size (that of a 1 GiB file) are exempt from <see cref="TreeBytes"/>.</summary>
     public long SmallTreeBytes { get; init; } = 4 << 20;
 
-    /// <summary>The size of Merkle trees that are no longer needed at which even a busy torrent is reloaded.</summary>
+    /// <summary>A torrent whose unused Merkle trees reach this size is reloaded to free them, even if busy.</summary>
     public long StaleTreeBytes { get; init; } = 48 << 20;
 
     /// <summary>
@@ -36,7 +36,7 @@ public sealed record TorrentMemoryLimits
     /// </summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The clock for the timeouts. The default one stands still, so that nothing is unloaded.</summary>
+    /// <summary>The clock for idle timeouts. The default never advances, so that nothing is unloaded.</summary>
     public TimeProvider Time { get; init; } = new StoppedClock();
 
     private sealed class StoppedClock : TimeProvider

@@ -3,11 +3,11 @@ using System.Net;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Serves idle torrents to peers that insist on an encrypted handshake. Such a handshake hides the info-hash, so it
-/// fails unless libtorrent already has the torrent, and most clients then retry in plaintext. When an address keeps
-/// connecting without ever naming a torrent, every idle torrent gets a placeholder for a while. The peer's next attempt
-/// reveals which one it wants, and the attempt after that succeeds. Placeholders are not permanent, because they cost
-/// plaintext peers one attempt too. Thread-safe.
+/// Serves unloaded torrents to peers that require an encrypted handshake. That handshake hides the info-hash, so it
+/// fails unless the torrent is loaded; most clients then retry in plaintext. If an address keeps connecting without
+/// revealing an info-hash, every unloaded torrent gets a placeholder (a torrent with only info-hashes). The peer's next
+/// attempt identifies the torrent, and the one after that succeeds. Placeholders are temporary, because they also make
+/// a plaintext peer's first attempt fail. Thread-safe.
 /// </summary>
 internal sealed class EncryptedPeerFinder(
     TorrentTable torrents, TorrentLoader loader, OutgoingUtpSwitch utp, TorrentMemoryLimits limits)
@@ -36,7 +36,7 @@ internal sealed class EncryptedPeerFinder(
         }
     }
 
-    /// <summary>Records that a peer has named a torrent, whether or not this engine has it.</summary>
+    /// <summary>Records that a peer's handshake revealed an info-hash, whether or not this engine has it.</summary>
     public void OnNamed(IPAddress peer)
     {
         lock (_silent)
@@ -55,7 +55,9 @@ internal sealed class EncryptedPeerFinder(
                 _requests.Add((torrent, peer));
     }
 
-    /// <summary>Runs one pass. Call about once a second, from one thread at a time.</summary>
+    /// <summary>
+    /// Loads requested torrents and updates placeholders. Call about once a second, not concurrently.
+    /// </summary>
     public void Update()
     {
         (ManagedTorrent Torrent, IPEndPoint Peer)[] requests;

@@ -2,7 +2,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>One load of a torrent in libtorrent, together with the engine's own state for it.</summary>
+/// <summary>A torrent that is loaded in libtorrent, with its managed state. Each reload creates a new one.</summary>
 internal sealed class EngineTorrent
 {
     private readonly Lock _lock = new();
@@ -61,7 +61,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Sets the pieces that callers already know of, before the torrent is added.</summary>
+    /// <summary>Marks pieces as already verified and reported. Call before adding the torrent to libtorrent.</summary>
     public void Trust(PieceRuns have, bool checksFiles)
     {
         have.ToFlags().CopyTo(_announced, 0);
@@ -76,8 +76,8 @@ internal sealed class EngineTorrent
     }
 
     /// <summary>
-    /// Stops reporting pieces, and returns those that were reported. Returns null during a check, and if an error may
-    /// have kept verified pieces from reaching the files.
+    /// Prepares for unloading: stops piece-verified events and returns the pieces reported so far. Returns null while
+    /// the files are being checked, or if an error may have prevented verified pieces from being written.
     /// </summary>
     public PieceRuns? TryFreeze()
     {

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// The files from which a torrent has been allowed to fetch since it was loaded. libtorrent keeps a Merkle tree for
-/// each of them until the torrent is unloaded. Guarded by the torrent's lock, except where noted.
+/// Tracks which of a torrent's files may be downloaded within the <see cref="MerkleTreeBudget"/>. libtorrent keeps each
+/// one's Merkle tree until the torrent is unloaded. Guarded by the torrent's lock, except where noted.
 /// </summary>
 internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget, TorrentMemoryLimits limits)
 {
@@ -10,25 +10,25 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
     private readonly List<TorrentFile> _waiting = [];
     private long _budgetedBytes, _turnStartedAt;
 
-    /// <summary>A file's range of pieces, and the size of its tree.</summary>
+    /// <summary>A file's range of pieces, and the size of its Merkle tree.</summary>
     private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
 
     /// <summary>Whether any piece may have been fetched. Thread-safe.</summary>
     public bool Any { get; private set; }
 
-    /// <summary>Whether any of the trees counts towards the budget. Thread-safe.</summary>
+    /// <summary>Whether the torrent has reserved memory from the <see cref="MerkleTreeBudget"/>. Thread-safe.</summary>
     public bool UsesBudget => Interlocked.Read(ref _budgetedBytes) > 0;
 
-    /// <summary>The time since the torrent first took from the budget. Thread-safe.</summary>
+    /// <summary>The time since the torrent first reserved memory for Merkle trees. Thread-safe.</summary>
     public TimeSpan TurnAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _turnStartedAt));
 
-    /// <summary>The first piece of the file that is next in line; null if none is waiting.</summary>
+    /// <summary>The first piece of the next file that is waiting for Merkle tree memory; null if none.</summary>
     public int? NextWaitingPiece => _waiting.Count > 0 ? _waiting[0].Start : null;
 
-    /// <summary>Whether all wanted pieces are in files that are waiting for the budget.</summary>
+    /// <summary>Whether all wanted pieces are in files that are waiting for Merkle tree memory.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>Admits the files with wanted pieces, and clears the priorities of those that have to wait.</summary>
+    /// <summary>Reserves Merkle tree memory for wanted files; zeroes the priorities of those that must wait.</summary>
     /// <param name="priorities">One byte per piece.</param>
     /// <param name="isFetchingIn">Whether a range of pieces, given by start and end, has a wanted one.</param>
     /// <param name="firstPiece">Files are considered in order from this piece, wrapping around.</param>
@@ -51,11 +51,11 @@ internal sealed class FetchedFiles(ManagedTorrent owner, MerkleTreeBudget budget
 
     public bool IsWaiting(int piece) => _waiting.Exists(file => piece >= file.Start && piece < file.End);
 
-    /// <summary>Returns the size of the trees that no wanted piece needs, in bytes.</summary>
+    /// <summary>Returns the size in bytes of the Merkle trees of files that are no longer being downloaded.</summary>
     public long MeasureStaleTrees(Func<int, int, bool> isFetchingIn) =>
         _admitted.Sum(file => isFetchingIn(file.Start, file.End) ? 0 : file.TreeBytes);
 
-    /// <summary>Returns the trees' share of the budget. Idempotent and thread-safe.</summary>
+    /// <summary>Releases the memory reserved for this torrent's Merkle trees. Idempotent and thread-safe.</summary>
     public void Release() => budget.Release(Interlocked.Exchange(ref _budgetedBytes, 0));
 
     private bool TryAdmit(TorrentFile file)

@@ -5,8 +5,8 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Announces idle torrents in the DHT without loading them. If the DHT names a peer that is new for a torrent, loads it
-/// and dials the peer, which may be unable to reach this node. Thread-safe.
+/// Announces unloaded torrents in the DHT without loading them. If the DHT returns a new peer, loads the torrent and
+/// connects to that peer, which may be unable to reach this node. Thread-safe.
 /// </summary>
 internal sealed class IdleTorrentAnnouncer(
     NativeTorrentSession session, TorrentTable torrents, TorrentLoader loader, TorrentMemoryLimits limits)

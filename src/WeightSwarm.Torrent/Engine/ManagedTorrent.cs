@@ -4,9 +4,9 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// A torrent as callers see it. One with a <see cref="StoredTorrent"/> moves between loaded (in libtorrent), unloading
-/// and idle; the others are always loaded. What callers set is kept here and applied on each load, so that no call has
-/// to wait for an unload, which may hang on a disk. Thread-safe.
+/// A torrent that was added to the engine. If it has a <see cref="StoredTorrent"/>, it moves between loaded (in
+/// libtorrent), unloading and idle; otherwise it is always loaded. Its settings are kept here and reapplied on each
+/// load, so that no call has to wait for an unload, which may hang on a disk. Thread-safe.
 /// </summary>
 internal sealed class ManagedTorrent
 {
@@ -102,7 +102,7 @@ internal sealed class ManagedTorrent
     /// <summary>Whether the torrent is not loaded and has something to serve. Never blocks.</summary>
     public bool IsWorthLoading => _loaded is null && _have.CountSet() > 0;
 
-    /// <summary>Loads an idle torrent from a .torrent that has just been read. For the network thread.</summary>
+    /// <summary>Loads an idle torrent that a peer's handshake requests. Runs on libtorrent's network thread.</summary>
     public void LoadForHandshake(IPAddress requester, byte[] metainfo)
     {
         if (!_lock.TryEnter(_networkThreadWait)) return;
@@ -116,7 +116,9 @@ internal sealed class ManagedTorrent
         }
     }
 
-    /// <summary>Starts unloading, unless the torrent is in use. <paramref name="reloads"/> loads it again.</summary>
+    /// <summary>
+    /// Starts unloading the torrent unless it is in use; <paramref name="reloads"/> requests a reload.
+    /// </summary>
     public bool TryUnload(TorrentStatus status, bool reloads)
     {
         lock (_lock)
@@ -172,7 +174,7 @@ internal sealed class ManagedTorrent
                 torrent.Native.SetDeadline(piece, milliseconds);
     }
 
-    /// <summary>Dials a peer. If the torrent is not loaded, does so once it has been loaded again.</summary>
+    /// <summary>Connects to a peer. During an unload, defers that until the reload; does nothing while idle.</summary>
     public void Connect(IPEndPoint peer)
     {
         lock (_lock)
@@ -259,7 +261,7 @@ internal sealed class ManagedTorrent
         }
     }
 
-    /// <summary>Announces the torrent in the DHT if it is loaded, and returns whether it is.</summary>
+    /// <summary>Announces a loaded torrent in the DHT. Returns false if the caller must announce it instead.</summary>
     public bool TryAnnounce(int externalPort)
     {
         lock (_lock)
@@ -269,7 +271,7 @@ internal sealed class ManagedTorrent
         }
     }
 
-    /// <summary>Adds or removes the placeholder that stands in for the torrent while it is idle.</summary>
+    /// <summary>Adds or removes an info-hash-only stub that matches encrypted handshakes while unloaded.</summary>
     public void SetPlaceholder(bool isWanted)
     {
         lock (_lock)

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Connects the parts that load and unload stored torrents to libtorrent's alerts and to a timer.</summary>
+/// <summary>Drives the on-demand loading and unloading of torrents from libtorrent's alerts and a timer.</summary>
 internal sealed class OnDemandTorrents : IDisposable
 {
     private const int InfoHashBytes = 20;
@@ -31,7 +31,7 @@ internal sealed class OnDemandTorrents : IDisposable
 
     public IdleTorrentAnnouncer Announcer { get; }
 
-    /// <summary>Takes note of an alert about peers, and ignores any other.</summary>
+    /// <summary>Handles libtorrent's alerts about incoming peers and DHT results, and ignores all others.</summary>
     public void Observe(in NativeAlert alert)
     {
         switch (alert.Type)

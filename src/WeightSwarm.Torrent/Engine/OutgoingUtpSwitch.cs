@@ -4,8 +4,8 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Decides whether a session dials with uTP. While it may, libtorrent tries uTP first with every peer, and has no way
-/// to choose per peer. Incoming uTP is always accepted. Thread-safe.
+/// Enables or disables uTP for a session's outgoing connections. While it is enabled, libtorrent tries uTP first with
+/// every peer; there is no per-peer setting. Incoming uTP is always accepted. Thread-safe.
 /// </summary>
 internal sealed class OutgoingUtpSwitch(NativeTorrentSession session, TorrentEngineOptions options)
 {
@@ -35,7 +35,7 @@ internal sealed class OutgoingUtpSwitch(NativeTorrentSession session, TorrentEng
         Update();
     }
 
-    /// <summary>Applies the end of either period. Call it before dialling.</summary>
+    /// <summary>Updates the outgoing uTP setting, ending any expired override. Call before connecting.</summary>
     public void Update()
     {
         lock (_lock)

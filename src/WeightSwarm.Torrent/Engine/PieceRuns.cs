@@ -44,7 +44,7 @@ internal sealed class PieceRuns
         return flags;
     }
 
-    /// <summary>Whether a piece in a range is not 0 here, and is 0 in <paramref name="present"/>.</summary>
+    /// <summary>Whether any piece in a range is non-zero in this map but zero in <paramref name="present"/>.</summary>
     public bool HasSetPieceMissingFrom(PieceRuns present, int start, int end) => present._runs.Any(absent =>
         absent.Value == 0 && _runs.Any(run => run.Value != 0
             && Math.Max(start, Math.Max(run.Start, absent.Start)) < Math.Min(end, Math.Min(run.End, absent.End))));

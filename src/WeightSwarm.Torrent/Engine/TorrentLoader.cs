@@ -23,7 +23,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// <summary>Whether there are so few torrents that all of them stay loaded.</summary>
     public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes;
 
-    /// <summary>Whether so much is loaded that a pass should run without waiting for the timer.</summary>
+    /// <summary>Whether loaded torrents exceed the soft memory limit, so that unloading should start now.</summary>
     public bool IsTight => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
@@ -43,7 +43,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             torrent.LoadForHandshake(requester, read.Result);
     }
 
-    /// <summary>Runs one pass. Call about once a second, from one thread at a time.</summary>
+    /// <summary>Loads and unloads torrents as needed. Call about once a second, from one thread at a time.</summary>
     public void Update()
     {
         foreach (var torrent in torrents.TakeRetries().Where(torrent => torrent.IsFetching && !torrent.TryLoad()))
@@ -83,8 +83,8 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     }
 
     /// <summary>
-    /// Whether a torrent cannot be unloaded because its disk is full or hangs. It must not keep the tree budget, which
-    /// would stop fetches to every other disk.
+    /// Whether a torrent cannot be unloaded because its disk is full or unresponsive. Its Merkle tree memory
+    /// reservation must then be released, or it would block downloads to every other disk.
     /// </summary>
     private bool IsStuck(EngineTorrent torrent) => torrent.Fetched.UsesBudget && (torrent.Error.Length > 0
         || torrent.Usage.TurnEndedAt is { } ended

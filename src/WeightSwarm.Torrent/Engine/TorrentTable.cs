@@ -28,7 +28,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     /// <summary>All torrents that libtorrent has, including those being removed.</summary>
     public IEnumerable<EngineTorrent> Loaded => _byTag.Select(pair => pair.Value);
 
-    /// <summary>The torrents that can be unloaded, whether or not they are.</summary>
+    /// <summary>The torrents that support on-demand loading, whether currently loaded or not.</summary>
     public IEnumerable<ManagedTorrent> Stored =>
         _byKey.Select(pair => pair.Value).Where(torrent => torrent.Stored is not null);
 

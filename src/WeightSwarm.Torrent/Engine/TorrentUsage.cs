@@ -10,13 +10,13 @@ internal sealed class TorrentUsage(TimeProvider time)
     /// <summary>The address of the peer for which the torrent was loaded; null if it was not for a peer.</summary>
     public IPAddress? Requester { get; set; }
 
-    /// <summary>The payload that was sent and received before this load.</summary>
+    /// <summary>The payload bytes sent and received before the torrent was last loaded.</summary>
     public long EarlierBytes { get; set; }
 
     /// <summary>Whether a peer is expected to dial again, which may take it a few minutes.</summary>
     public bool AwaitsPeer { get; set; }
 
-    /// <summary>The timestamp at which its turn at the tree budget ended; null if it has not.</summary>
+    /// <summary>The timestamp at which the torrent became due to release its Merkle tree memory, or null.</summary>
     public long? TurnEndedAt { get; set; }
 
     /// <summary>The time since the last transfer or request.</summary>

@@ -87,8 +87,8 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     }
 
     /// <summary>
-    /// Sends TCP connections through an interface (empty: nowhere), and those to this machine from a loopback address.
-    /// With an interface, also disconnects and forgets all peers. The first call must precede the first torrent.
+    /// Binds outgoing TCP to an interface (empty blocks it); connections to 127.0.0.0/8 use the loopback address. Given
+    /// an interface, also disconnects and forgets all peers. The first call must precede adding any torrent.
     /// </summary>
     public void Bind(string device, IPAddress loopback)
     {
