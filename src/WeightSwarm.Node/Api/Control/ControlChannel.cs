@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Connects to a daemon's control socket.</summary>
 public static class ControlChannel
 {
-    /// <summary>The trailer with the progress of a daemon that rejects a command because it is starting.</summary>
+    /// <summary>Name of the gRPC trailer that carries startup progress when a starting daemon rejects a call.</summary>
     public const string StartingTrailer = "weightswarm-starting";
 
     // Large enough for the .torrent of a multi-terabyte model. The daemon is trusted, so a generous limit is safe.

@@ -7,8 +7,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Converts expected command failures to gRPC statuses that carry the CLI's exit code. Bugs remain exceptions, of which
-/// the client gets no details. While the daemon is starting, commands fail with its progress.
+/// Converts expected command failures to gRPC statuses that carry the CLI's exit code. Unexpected exceptions reach the
+/// client without details. During startup, calls are rejected with an error that shows the startup progress.
 /// </summary>
 internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interceptor
 {

@@ -4,8 +4,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Admits commands while the services that they use are running. The control socket opens earlier, so that it can
-/// report the progress of a slow start.
+/// Enables control API commands once the services that they use are running, and closes the control socket before those
+/// stop. The socket opens earlier, so that clients can see the progress of a slow start.
 /// </summary>
 internal sealed class ControlGate(StartupProgress startup, ControlServer server) : IHostedService
 {

@@ -22,7 +22,7 @@ internal sealed class CuratorCommandHandler(
                 "bad-scope",
                 $"--scope has {request.Scope.Length} characters; it must be at most 256 printable characters");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
-            throw ControlException.Usage("bad-limit", "a budget is at most 1 EiB, and a term at most 100 years");
+            throw ControlException.Usage("bad-limit", "--budget must be at most 1 EiB, and --for at most 100 years");
         await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
             cancellation);

@@ -90,8 +90,8 @@ internal sealed partial class DonatedFolderConfigApplier(
         .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
 
     /// <summary>
-    /// Whether a donation may create its folder. A missing folder usually means that its disk is not mounted, and it
-    /// must not be created on another disk. At the top of a container's volume, the disk is known to be there.
+    /// Whether a missing donated folder may be created. Usually not: its disk is probably unmounted, so it would end up
+    /// on another disk. Directly under a container volume's mount point, the disk is known to be mounted.
     /// </summary>
     private static bool MayCreate(string path) => Container.IsCurrent
         && (MountEntry.Find(path)?.Point == Path.GetDirectoryName(path)
@@ -133,7 +133,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         }
     }
 
-    /// <summary>Records a configured size as settled, so that any other is known to be a command's.</summary>
+    /// <summary>Stores the applied configured size, so that a later change by a CLI command can be detected.</summary>
     private void Record(string path, long bytes, bool isVariable)
     {
         if (ledger.Find(path) is { } made)

@@ -41,7 +41,7 @@ internal sealed class DonatedSpaceHandler(
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
-                reply.Notes.Add($"{result.Message}. Its models count once they are verified: see `weightswarm ls`");
+                reply.Notes.Add($"{result.Message}. Its copies are counted once verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0)
                 reply.Notes.AddRange(
@@ -82,8 +82,8 @@ internal sealed class DonatedSpaceHandler(
     });
 
     /// <summary>
-    /// Changes a donation on the replica loop. It must know which withdrawals preceded the request, and must not use a
-    /// folder's records while they are moved or forgotten.
+    /// Changes a donation on the loop that manages local replicas. That loop must see earlier withdrawals first, and
+    /// must not use a folder's database records while they are being moved or deleted.
     /// </summary>
     private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replica.InvokeAsync(
         async stopping =>

@@ -4,10 +4,10 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Explains why a drain cannot finish, and the ways out.</summary>
+/// <summary>Explains why a drain (moving all replicas to other nodes) is stuck, and how to unblock it.</summary>
 internal static class DrainAdvice
 {
-    /// <summary>Returns sentences for the owner; none if other nodes can take everything.</summary>
+    /// <summary>Returns advice for the node's owner; empty if other nodes can take over all replicas.</summary>
     public static IReadOnlyList<string> Build(SwarmView? view, bool isFounder, Instant now)
     {
         if (view is null || DrainObstacle.Find(view, now) is not [var first, ..] obstacles) return [];

@@ -37,7 +37,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
 
     private static ImmutableArray<ManifestFile> NoFiles => [];
 
-    /// <summary>Returns the index of these models, which is rebuilt only if an entry has changed.</summary>
+    /// <summary>Returns the cached search index, rebuilding it if any model's catalogue entry has changed.</summary>
     private CatalogueSearchIndex GetIndex(ImmutableArray<ModelReplicationSnapshot> models)
     {
         var (index, entries) = (_index, models.Select(model => model.Entry));

@@ -13,7 +13,7 @@ internal sealed class ModelDependencyMapper
 {
     private readonly Dictionary<string, string> _states;
 
-    /// <summary>Creates a mapper on the core's thread.</summary>
+    /// <summary>Creates a mapper. Must run on the event loop that owns <paramref name="core"/>.</summary>
     public ModelDependencyMapper(
         SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> relatedModels)
         : this(core.View, core.Proposals, fetching, now, relatedModels)

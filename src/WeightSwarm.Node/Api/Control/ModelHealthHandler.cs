@@ -26,7 +26,7 @@ internal sealed class ModelHealthHandler(
         "contradicts that; verified: counted copies that are this node's own or recently passed an audit of random " +
         "samples by a node in another failure domain; claimed: the other counted copies";
     private const string NoEstimate =
-        "not estimated: this network uses --pace drill, and repairs that take seconds say nothing about a year";
+        "not estimated: this network uses --pace drill, whose short test timers make a yearly risk meaningless";
 
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
@@ -51,7 +51,7 @@ internal sealed class ModelHealthHandler(
                 $"it");
     }
 
-    /// <summary>Checks for the network problems that explain a reply. Those that do not apply yield null.</summary>
+    /// <summary>Checks for network problems that explain poor model health. A check that passes yields null.</summary>
     private IEnumerable<Diagnostic?> FindCauses(
         HealthReply reply, HolderReachability? reach, Hash256? only, bool isFounder, string portAdvice)
     {

@@ -76,7 +76,7 @@ internal static class ModelLookup
             .Select(entry => swarm is null ? entry : entry with { Aliases = ModelAliases.None }),
     ];
 
-    /// <summary>Returns the only match, or throws with the matches or with similar names among the entries.</summary>
+    /// <summary>Returns the only match. Otherwise throws an error that lists the matches or suggests names.</summary>
     public static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
     {
         if (found.Length == 1) return found[0];

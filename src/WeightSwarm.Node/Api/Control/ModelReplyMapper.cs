@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>Describes a model. If it is not catalogued, the table supplies the stored model slices.</summary>
+    /// <summary>Maps a model to a reply. For an uncatalogued model, reads stored amounts from local replicas.</summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);
@@ -53,7 +53,7 @@ internal static class ModelReplyMapper
         return inbox.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
     }
 
-    /// <summary>Maps any model, whatever its state. Must run on the core's thread.</summary>
+    /// <summary>Maps a model, catalogued or not. Must run on the event loop that owns the swarm core.</summary>
     public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
     {
         var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Durability;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The inputs of <c>health</c>, <c>show</c> and <c>why</c>, for use outside the core's thread.</summary>
+/// <summary>A copy of network state for <c>health</c>, <c>show</c> and <c>why</c> to use off the event loop.</summary>
 internal sealed record ModelReportSnapshot(
     SwarmSnapshot Swarm, HolderReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals)
 {

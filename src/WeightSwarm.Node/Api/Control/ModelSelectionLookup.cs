@@ -11,14 +11,14 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Finds the model for a command that reads its files. Unlike <see cref="ModelLookup"/>, which serves commands that
-/// change a model, it chooses among several matches: the main branch, and the selection that has the wanted files.
+/// Finds the model for a command that reads its files. Unlike <see cref="ModelLookup"/>, used by commands that change a
+/// model, it resolves an ambiguous name: it prefers the main branch and the entry that has the requested files.
 /// </summary>
 internal sealed class ModelSelectionLookup(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
 {
     /// <summary>
-    /// Returns the entry and the patterns of the files to read, empty for all. Without <paramref name="patterns"/>,
-    /// these are the files of the quantisation that the name ends with, if any.
+    /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
+    /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
     /// </summary>
     /// <exception cref="ControlException">No model or several match, or a file list is unavailable.</exception>
     public async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
@@ -52,8 +52,8 @@ internal sealed class ModelSelectionLookup(SwarmCoreWorkQueue inbox, NodeStore s
     }
 
     /// <summary>
-    /// Groups entries by commit, starting with the one that was main most recently, and drops the commits of other
-    /// branches, tags and pull requests. Entries without any reference cannot be ordered, and form one last group.
+    /// Groups catalogue entries by commit, most recent head of main first, and drops commits of other branches, tags
+    /// and pull requests. Entries without a Git ref cannot be ordered, and form one last group.
     /// </summary>
     internal static List<ImmutableArray<Entry>> ListFormerMains(ImmutableArray<Entry> entries)
     {
@@ -98,7 +98,7 @@ internal sealed class ModelSelectionLookup(SwarmCoreWorkQueue inbox, NodeStore s
             : throw ModelLookup.CreateAmbiguousError(name, [.. partial.SelectMany(one => one.Entries)]);
     }
 
-    /// <summary>Returns the entries of the recorded main branch, or else the latest revision or all entries.</summary>
+    /// <summary>Keeps the matches on the main branch. If none: the newest with <c>orLatest</c>, else all.</summary>
     private static ImmutableArray<Entry> PreferMain(SwarmSnapshot? swarm, ImmutableArray<Entry> found, bool orLatest)
     {
         if (found.Any(entry => entry.Model != found[0].Model)) return found;
@@ -110,7 +110,7 @@ internal sealed class ModelSelectionLookup(SwarmCoreWorkQueue inbox, NodeStore s
             found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
-    /// <summary>Chooses the entry that has all the wanted files, given entries that have some of them.</summary>
+    /// <summary>Chooses a catalogue entry that has all requested files, preferring local and smaller ones.</summary>
     private (Entry, ImmutableArray<FileGlob>) Choose(
         string name, ImmutableArray<Entry> entries, ILookup<Hash256, string> paths, string tag,
         ImmutableArray<FileGlob> globs)

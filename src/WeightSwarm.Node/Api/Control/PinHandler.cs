@@ -42,7 +42,7 @@ internal sealed class PinHandler(
         return await ListAsync(entry, cancellation);
     }
 
-    /// <summary>Stores a model's pin, then tells the planner.</summary>
+    /// <summary>Stores whether a model is pinned, and notifies the replication planner.</summary>
     public void Set(Hash256 model, bool isPinned)
     {
         lock (_lock)

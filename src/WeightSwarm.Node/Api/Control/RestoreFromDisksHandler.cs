@@ -11,8 +11,8 @@ public static class RestoreFromDisksHandler
 {
     /// <summary>
     /// Restores a model from the given disks into a folder, or verifies that folder. If some data is on none of the
-    /// disks, returns the missing ranges and a result without the restore's details. The folder is used with the
-    /// rights of <c>user</c>, if there is one.
+    /// disks, returns the missing ranges and a result without the restore's details. Accesses the folder with the
+    /// permissions of <c>user</c>, unless that is null.
     /// </summary>
     /// <exception cref="ControlException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>

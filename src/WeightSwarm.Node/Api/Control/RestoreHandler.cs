@@ -80,7 +80,7 @@ internal sealed class RestoreHandler(
             if (bits.Length != (entry.Pieces + 7) / 8)
                 throw ControlException.Usage(
                     "bad-pieces",
-                    $"{entry.Model} has {entry.Pieces} pieces, but their list has {bits.Length} bytes");
+                    $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
             var wanted = new BitArray(bits);
             var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
             var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);

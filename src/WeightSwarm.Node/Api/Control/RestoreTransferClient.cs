@@ -13,8 +13,8 @@ using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Carries out <c>restore</c> in the caller's process, with pieces from the daemon, and with the same result type as
-/// the daemon. The daemon needs no access to the folder.
+/// Runs <c>restore</c> in the CLI process, writing pieces that the daemon streams to it, so the daemon needs no access
+/// to the target folder. Returns the same result type as a restore run by the daemon.
 /// </summary>
 public sealed class RestoreTransferClient
 {
@@ -59,7 +59,7 @@ public sealed class RestoreTransferClient
         }
         return await call.ResponseStream.MoveNext(cancellation) && call.ResponseStream.Current.Offer is { } offer
             ? new RestoreTransferClient(call, offer)
-            : throw new IOException("the daemon ended the transfer without naming a model; see its log for details");
+            : throw new IOException("the daemon ended the transfer before sending model metadata; see its log");
     }
 
     /// <summary>Restores the model into the request's folder, or verifies that folder.</summary>

@@ -50,7 +50,7 @@ internal sealed class StatusHandler(
     public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
-    /// <summary>Adds the figures that only the core's thread may read, and returns a snapshot for the rest.</summary>
+    /// <summary>Fills in the status fields that must be read on the event loop, and returns a snapshot.</summary>
     private static SwarmSnapshot? AddCoreState(SwarmCore? core, StatusReply reply)
     {
         if (core is null) return null;

@@ -7,10 +7,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Describes holders that this node cannot reach, for the CLI and the dashboard.</summary>
 public static class UnreachableHolderFormatter
 {
-    /// <summary>The risk of a model that has enough copies, but none of some part that this node can reach.</summary>
+    /// <summary>Risk level of a model with enough copies, but with a slice whose holders are all unreachable.</summary>
     public const string Risk = "unreachable";
 
-    /// <summary>The reason of a holder that is online but has no path to this node.</summary>
+    /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
     public const string NoPath = "no-path";
 
     private const string Offline = "offline", CutOff = "cut-off";
@@ -20,7 +20,7 @@ public static class UnreachableHolderFormatter
     public static string FormatHolders(IReadOnlyCollection<string> ids) =>
         $"the holder{(ids.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. ids.Select(Abbreviate)])}";
 
-    /// <summary>Lists the ids of the models' online holders that have no path to this node.</summary>
+    /// <summary>Lists the ids of the models' holders that are online but cannot be reached from this node.</summary>
     public static IReadOnlyList<string> ListWithoutPath(IEnumerable<ModelHealth> models) =>
     [
         .. models.SelectMany(model => model.UnreachableHolders).Where(holder => holder.Reason == NoPath)

@@ -111,7 +111,7 @@ internal sealed partial class RemoteSignInEndpoint(
     {
         var (sent, own) = (context.Request.Headers.Origin.ToString(), DashboardChangeGuard.GetOrigin(context.Request));
         return sent.Length == 0 || sent == own ? "Use this form to sign in."
-            : $"The form came from another address than {own}. If you use a reverse proxy, add its address to "
+            : $"The form was not submitted from {own}. If you use a reverse proxy, add its address to "
                 + $"`dashboard.proxies` (this request came from {GetClient(context)}), and have it send the Host, "
                 + "X-Forwarded-For and X-Forwarded-Proto headers.";
     }

@@ -28,7 +28,7 @@ internal static class SignInPage
             """));
     }
 
-    /// <summary>Sends a page that leads to the overview under a new session's path.</summary>
+    /// <summary>Sends a page that redirects to the overview under the new session's URL prefix.</summary>
     public static Task SendSignedInAsync(HttpContext context, string scope)
     {
         // An HTTP redirect would count as part of a referring site's navigation, and omit the cookie.

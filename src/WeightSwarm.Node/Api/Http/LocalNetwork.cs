@@ -23,7 +23,7 @@ internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalInterfac
     public bool Contains(IPAddress address) => _private.Allows(address)
         || GetInterfaces().Any(link => link.Addresses.Any(own => own.SharesSubnetWith(Unmap(address))));
 
-    /// <summary>Returns the address under which a client is limited: on the internet, a /64 is one client.</summary>
+    /// <summary>Returns a client's rate-limiting key: its address, or its /64 if it is a non-local IPv6 one.</summary>
     public IPAddress GetClientKey(IPAddress address) =>
         Unmap(address) is { AddressFamily: AddressFamily.InterNetworkV6 } && !Contains(address)
             ? new IPNetwork(address, 64).BaseAddress : Unmap(address);
@@ -34,7 +34,7 @@ internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalInterfac
         .Where(own => !own.IsLinkLocal && (!onlyIPv4 || own.Ip.AddressFamily == AddressFamily.InterNetwork))
         .Select(own => own.Ip).OrderBy(ip => ip.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
 
-    /// <summary>Converts the form in which a dual-stack socket reports IPv4 clients.</summary>
+    /// <summary>Converts an IPv4-mapped IPv6 address to IPv4, and returns other addresses unchanged.</summary>
     public static IPAddress Unmap(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
     private IReadOnlyList<LocalInterface> GetInterfaces()

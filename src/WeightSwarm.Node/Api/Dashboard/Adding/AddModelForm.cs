@@ -19,7 +19,7 @@ internal static class AddModelForm
         {DashboardActionControls.OptionalField(
             "files", "Only these files, separated by commas", typed["files"], "*.safetensors, *.json")}
         {DashboardActionControls.OptionalField(
-            "licence", "Licence, if the model names none", typed["licence"], "Apache-2.0")}
+            "licence", "Licence, if the model does not specify one", typed["licence"], "Apache-2.0")}
         </details>
         """));
 
@@ -27,7 +27,7 @@ internal static class AddModelForm
     public static Html RenderHidden(FormValues typed) =>
         Html.Each(_fields, name => DashboardActionControls.Hidden(name, typed[name]));
 
-    /// <summary>Builds a request for the given hub. Nothing in the form can select another server or a path.</summary>
+    /// <summary>Builds a request to add a model from <c>hub</c>. The form cannot name other servers or paths.</summary>
     /// <exception cref="ControlException">The text is neither a model's name nor its page on Hugging Face.</exception>
     public static AddRequest ToRequest(FormValues typed, Uri hub)
     {

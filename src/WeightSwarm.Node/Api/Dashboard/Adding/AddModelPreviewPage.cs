@@ -10,7 +10,7 @@ internal static class AddModelPreviewPage
 {
     private const int MaxFiles = 12;
 
-    /// <summary>Identifies what the owner agrees to: a revision's files, their licence and their audience.</summary>
+    /// <summary>Returns the previewed revision, licence and network privacy as one string, to detect changes.</summary>
     public static string GetTerms(PreviewReply preview) =>
         $"{preview.Models[0].Name}@{preview.Models[0].Revision} {preview.Models[0].Licence} {preview.PrivateNetwork}";
 

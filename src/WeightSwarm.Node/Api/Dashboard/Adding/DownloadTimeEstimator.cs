@@ -18,7 +18,7 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
     private readonly Lock _lock = new();
     private Dictionary<(uint Number, ulong StartedMs, string Phase), List<(long At, ulong Bytes)>> _samples = [];
 
-    /// <summary>Takes a sample of each running job, and forgets all others. Leaves out previews.</summary>
+    /// <summary>Samples download progress and returns each job with its rate. Omits jobs that only preview.</summary>
     public IReadOnlyList<TimedJob> Estimate(IEnumerable<JobInfo> jobs)
     {
         var timed = new List<TimedJob>();

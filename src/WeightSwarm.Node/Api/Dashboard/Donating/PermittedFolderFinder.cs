@@ -11,9 +11,9 @@ namespace WeightSwarm.Node.Api.Dashboard.Donating;
 internal sealed record PermittedFolder(string Path, long MaxBytes, long QuotaBytes);
 
 /// <summary>
-/// Finds the folders that a signed-in browser may donate: the donations, the default folder, and one folder on each
-/// other mount that the daemon can write to. For the sandboxed service those mounts are the folders that were opened to
-/// it, and in a container they are the volumes.
+/// Finds the folders that a dashboard user may donate: those already donated, the default folder, and one folder on
+/// each other mount that the daemon can write to. For the sandboxed service, those mounts are the folders it was
+/// granted access to; in a container, they are the volumes.
 /// </summary>
 internal sealed class PermittedFolderFinder(DonationLedger ledger, StateFolder state, TimeProvider time)
 {
@@ -49,7 +49,7 @@ internal sealed class PermittedFolderFinder(DonationLedger ledger, StateFolder s
         ];
     }
 
-    /// <summary>Selects the mounts for data, except those that have one of <paramref name="inUse"/> on them.</summary>
+    /// <summary>Selects the mount points that suit model storage and contain no folder already in use.</summary>
     /// <param name="mountTable">The lines of /proc/self/mountinfo.</param>
     /// <param name="inUse">The donations and the state folder.</param>
     internal static IEnumerable<string> SelectMountPoints(string[] mountTable, IReadOnlyList<string> inUse) =>
@@ -62,7 +62,7 @@ internal sealed class PermittedFolderFinder(DonationLedger ledger, StateFolder s
             .Except(inUse.Select(folder => MountEntry.Find(folder, mountTable)?.Point ?? ""))
             .Order(StringComparer.Ordinal);
 
-    /// <summary>Returns the folder to donate on a mount: a subfolder, if it has other people's files.</summary>
+    /// <summary>Returns the mount point, or a subfolder if the mount has unrelated files; null if unusable.</summary>
     internal static string? ChooseFolder(string point)
     {
         if (!Directory.Exists(point)) return null;

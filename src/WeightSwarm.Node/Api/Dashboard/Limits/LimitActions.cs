@@ -12,8 +12,8 @@ internal sealed class LimitActions(BandwidthLimitHandler limits)
     private static readonly DashboardActionResult _done = DashboardActionResult.Redirect(LimitsPage.Path);
 
     /// <summary>
-    /// Sets the limits whose fields were edited. The others show rounded values, and may come from the configuration,
-    /// which a command would override. An empty field means unlimited.
+    /// Saves only the limits whose form fields were edited, because saving the others would store rounded values and
+    /// override the configuration file. An empty field means unlimited.
     /// </summary>
     public async Task<DashboardActionResult> SetAsync(FormValues form, CancellationToken cancellation)
     {

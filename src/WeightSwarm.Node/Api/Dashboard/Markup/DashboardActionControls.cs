@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Markup;
 /// <param name="IsOwner">Whether the user is signed in.</param>
 internal readonly record struct DashboardActionControls(bool IsOwner)
 {
-    /// <summary>The controls on a page that answers a form, which only a signed-in user can submit.</summary>
+    /// <summary>Controls for a signed-in user. Used in responses to forms, which only such a user can submit.</summary>
     public static DashboardActionControls Owner => new(IsOwner: true);
 
     /// <summary>Renders a button. <paramref name="action"/> is the last segment of the form's URL.</summary>

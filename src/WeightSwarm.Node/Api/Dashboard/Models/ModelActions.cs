@@ -20,7 +20,7 @@ internal sealed class ModelActions(
     public async Task<DashboardActionResult> ReviewRemovalAsync(FormValues form, CancellationToken cancellation) =>
         DashboardActionResult.Show(await RenderChoiceAsync(GetId(form), cancellation));
 
-    /// <summary>Removes a model. Asks again if it may be the last copy, and the owner has not accepted that.</summary>
+    /// <summary>Removes a model, or asks for confirmation if it may be the last copy and that is unconfirmed.</summary>
     public async Task<DashboardActionResult> RemoveAsync(FormValues form, CancellationToken cancellation)
     {
         var (id, now) = (GetId(form), form["now"] == "yes");

@@ -38,7 +38,7 @@ internal sealed class ModelDownloadEndpoint(
         {
             if (!isOwner)
                 throw new ControlException(
-                    ControlExit.Refused, "not-let-in", "downloads need a session: run `weightswarm open` to sign in");
+                    ControlExit.Refused, "not-let-in", "you must sign in to download: run `weightswarm open`");
             DashboardPageSender.SetSecurityHeaders(context.Response);
             context.Response.Headers.CacheControl = "no-store";
             var model = $"{context.Request.RouteValues["model"]}";

@@ -11,7 +11,7 @@ internal static class ReplicaCountHistorySection
     private const int MaxRows = 50;
 
     /// <summary>
-    /// The longest time for which the chart trusts one replica count. Running nodes record one at least monthly.
+    /// How long the chart extends a recorded replica count before showing a gap. Running nodes record at least monthly.
     /// </summary>
     private const long RowValidityMs = ReplicaCountHistoryStore.MonthMs + 24 * ReplicaCountHistoryStore.HourMs;
 

@@ -26,7 +26,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
 
     private bool IsShortLived => Health is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLossProbability };
 
-    /// <summary>Returns the catalogued models that this node holds, those at risk first. They lack a licence.</summary>
+    /// <summary>Returns rows, without licences, for the catalogued models stored here, most at risk first.</summary>
     public static List<ModelRow> ListHeld(HealthReply models, StatusReply node)
     {
         var held = node.Reads.ToDictionary(read => read.InfoHashV2);

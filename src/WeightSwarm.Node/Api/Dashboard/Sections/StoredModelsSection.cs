@@ -2,7 +2,7 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders the first of this node's models, and a link to the rest.</summary>
+/// <summary>Renders the five most at-risk models that this node stores, and a link to the full list.</summary>
 internal static class StoredModelsSection
 {
     private const int MaxShown = 5;
