@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// One client's read of a byte range. Until it is disposed of, the slices that it still needs are not evicted.
+/// An HTTP client's read of a byte range. Protects the model slices it still needs from cache eviction until disposed.
 /// </summary>
 internal sealed class ActiveRead : IDisposable
 {
@@ -31,12 +31,12 @@ internal sealed class ActiveRead : IDisposable
     /// <summary>The slices that the read still needs.</summary>
     public SliceRead Slices { get; private set; }
 
-    /// <summary>The declared interest in the model, if the read has to fetch. Disposed of with the read.</summary>
+    /// <summary>Subscription to updates on who stores the model, if fetching. Disposed of with the read.</summary>
     public IDisposable? Interest { get; set; }
 
     /// <summary>
-    /// Allows the slices before a piece to be evicted. Otherwise readers that have each received part of their files
-    /// could fill the donation and wait for each other.
+    /// Allows the slices before a piece to be evicted from the cache. Otherwise several half-finished reads could fill
+    /// the donated space and deadlock.
     /// </summary>
     public void AdvanceTo(int piece)
     {

@@ -13,7 +13,7 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
 {
     private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8;
 
-    /// <summary>The branch name under which an older revision is listed.</summary>
+    /// <summary>The generated branch name by which clients can select a revision other than main.</summary>
     public string Branch => $"ws/{Commit[..BranchLength]}";
 
     /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>

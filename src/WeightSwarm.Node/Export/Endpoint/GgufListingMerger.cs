@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Adds a hub's other quantisations to the file listing of a model that has no known commit.</summary>
+/// <summary>Adds the upstream hub's other GGUF quantisations to the listing of a model without a Git commit.</summary>
 internal static class GgufListingMerger
 {
     /// <summary>

@@ -9,32 +9,32 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>The fallback hub's response, after redirects within the hub.</summary>
+/// <summary>A response from the upstream server in <c>hub.fallback</c>, after any same-server redirects.</summary>
 /// <param name="Message">The last response.</param>
 /// <param name="Commit">The last X-Repo-Commit header on the way; null if there was none.</param>
 /// <param name="Location">The target of a redirect to another server, such as a CDN; null if there is none.</param>
 internal sealed record HubFallbackResponse(HttpResponseMessage Message, string? Commit, Uri? Location);
 
-/// <summary>A request to the fallback hub about a catalogued model, for the path segments <c>Parts</c>.</summary>
+/// <summary>A request about a catalogued model, to forward to <c>hub.fallback</c>. <c>Parts</c> is its path.</summary>
 internal sealed record HubFallbackRequest(string[] Parts)
 {
-    /// <summary>The path segments of a route that must not deny the client access; null for none.</summary>
+    /// <summary>Path segments of a URL to request first, to check that the client has access; null to skip.</summary>
     public string[]? AccessCheck { get; init; }
 
     /// <summary>Edits a file listing, or returns null to reject it. Null if the response is not a listing.</summary>
     public Func<JsonArray, JsonArray?>? EditListing { get; init; }
 
-    /// <summary>Whether to relay the hub's statement that the path does not exist.</summary>
+    /// <summary>Whether an upstream "file not found" response is passed on to the client.</summary>
     public bool MayBeAbsent { get; init; }
 
-    /// <summary>The id to report instead of the hub's commit, for a revision that is not a commit.</summary>
+    /// <summary>Replacement X-Repo-Commit header for a revision without a Git commit; null keeps upstream's.</summary>
     public string? OwnCommit { get; init; }
 }
 
 /// <summary>
-/// Forwards read requests to the hub in <c>hub.fallback</c>, with no credentials but the client's own, and stores
-/// nothing. A redirect would not do: clients read a file's metadata from the first absolute redirect, and drop their
-/// token when the host changes. Thread-safe.
+/// Proxies read requests to the Hugging Face-compatible server in <c>hub.fallback</c>, with only the client's
+/// credentials, and stores nothing. Redirecting would not work: clients read a file's metadata from the first absolute
+/// redirect, and drop their token when the host changes. Thread-safe.
 /// </summary>
 internal sealed class HubFallback(LiveSettings settings, DaemonOptions options, Clock clock) : IDisposable
 {
@@ -57,7 +57,7 @@ internal sealed class HubFallback(LiveSettings settings, DaemonOptions options, 
     private readonly ConcurrentDictionary<Uri, Lazy<OriginHttpClient>> _clients = new();
     private volatile Skip? _skip;
 
-    /// <summary>A pause after a timeout. Reloading the settings ends it.</summary>
+    /// <summary>Suspends optional upstream requests after a timeout. Reloading the settings ends it.</summary>
     private sealed record Skip(NodeSettings Settings, long UntilMs);
 
     public bool IsEnabled => Hub is not null;

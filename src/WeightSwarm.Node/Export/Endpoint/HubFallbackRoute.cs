@@ -22,7 +22,7 @@ internal static class HubFallbackRoute
     public static string FormatPath(string[] parts) =>
         string.Join('/', parts.Select(Uri.EscapeDataString)).Replace("%3A", ":", StringComparison.Ordinal);
 
-    /// <summary>Returns a request's path segments with the catalogue's model name and a given revision.</summary>
+    /// <summary>Returns a request's URL path segments with the model name and revision replaced.</summary>
     public static string[] Pin(HuggingFaceRequestPath target, string name, string revision)
     {
         var model = name.Split('/');

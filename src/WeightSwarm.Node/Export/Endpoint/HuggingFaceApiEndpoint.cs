@@ -97,7 +97,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    /// <summary>Whether the hub's response may include files of the commit that are not catalogued.</summary>
+    /// <summary>Whether to try the upstream hub, because the request may involve uncatalogued files.</summary>
     private static async Task<bool> NeedsHubAsync(
         HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
         {

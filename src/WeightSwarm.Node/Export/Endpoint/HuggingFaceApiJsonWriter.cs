@@ -101,7 +101,7 @@ internal static class HuggingFaceApiJsonWriter
     /// <summary>
     /// Writes a folder's entries (the root if <paramref name="folder"/> is empty) as one page, because not all clients
     /// paginate. <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops
-    /// huggingface_hub from storing the listing as the commit's, which it would then use with every server.
+    /// huggingface_hub from caching this as the commit's full listing and reusing it with other servers.
     /// </summary>
     /// <exception cref="ModelEndpointException">There is no such folder.</exception>
     public static void WriteTree(

@@ -7,8 +7,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Ollama's manifest for a GGUF file, the same as <c>export</c> writes, and those of its blobs that are not files of
-/// the model.
+/// An Ollama registry image for a GGUF file: its manifest (identical to the one that <c>export</c> writes) and the
+/// generated blobs that it references in addition to the model's files.
 /// </summary>
 internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> GeneratedBlobs)
 {
@@ -30,12 +30,12 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
         return new OllamaImage(texts[^1], [.. texts[..^1]]);
     }
 
-    /// <summary>Returns the tag under which a revision was adopted from Ollama; null if it was not.</summary>
+    /// <summary>Returns the Ollama tag of a revision that <c>adopt</c> imported from Ollama; otherwise null.</summary>
     public static string? GetAdoptedTag(CataloguedRevision revision) =>
         OllamaModelName.Parse(revision.Entries[0].Source) is { } name && name.CatalogueName == revision.Model
             ? name.Tag : null;
 
-    /// <summary>Returns the path of an adopted revision's weights; null if it has no GGUF weights.</summary>
+    /// <summary>Returns the path of the GGUF weights in a revision imported from Ollama; null if it has none.</summary>
     public static string? FindAdoptedWeights(ServedModelRevision revision)
     {
         var layers = OllamaLayerNames.ListLayers([.. revision.Files.Keys]).ToList();

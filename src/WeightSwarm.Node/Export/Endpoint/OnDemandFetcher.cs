@@ -106,7 +106,7 @@ internal sealed class OnDemandFetcher(
 
     public void Dispose() => _prioritising.Dispose();
 
-    /// <summary>Returns the interest in the model, or null if no slice is missing.</summary>
+    /// <summary>Requests missing slices and subscribes to updates on holders; null if none is missing.</summary>
     private async Task<IDisposable?> FetchAsync(ActiveRead read, HttpContext context)
     {
         var (file, entry, cancellation) = (read.File, read.Entry, context.RequestAborted);
@@ -149,7 +149,7 @@ internal sealed class OnDemandFetcher(
         }
     }
 
-    /// <summary>Sets the deadlines of all of a model's readers, since the engine fetches in their order.</summary>
+    /// <summary>Sets piece deadlines so that the BitTorrent engine fetches in the request queue's order.</summary>
     private async Task PrioritiseAsync(LocalReplica replica, PieceRequestQueue requests, CancellationToken cancellation)
     {
         await _prioritising.WaitAsync(cancellation);
@@ -206,8 +206,8 @@ internal sealed class OnDemandFetcher(
     }
 
     /// <summary>
-    /// Throws unless those of the slices that have no space yet can get it. Returns whether they have to wait for other
-    /// readers first.
+    /// Throws if there is not enough space for the missing slices, even after evicting cached data. Returns true if the
+    /// space only becomes available once other reads release it.
     /// </summary>
     private async Task<bool> CheckSpaceAsync(ActiveRead read, List<int> slices, CancellationToken cancellation)
     {
@@ -223,7 +223,7 @@ internal sealed class OnDemandFetcher(
             GetMissingBytes())).WaitAsync(cancellation);
         if (bytes <= free + cache.SpareBytes + cache.BusyBytes) return bytes > free + cache.SpareBytes;
         var kept = cache.KeptBytes == 0 ? ""
-            : $" ({ByteSize.Format(cache.KeptBytes)} of cached parts must stay, as too few other nodes can prove them)";
+            : $" ({ByteSize.Format(cache.KeptBytes)} of cache cannot be evicted: too few verified copies elsewhere)";
         throw CreateNoSpaceError(
             $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
             $"{ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +

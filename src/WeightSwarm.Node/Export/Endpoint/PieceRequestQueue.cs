@@ -37,8 +37,8 @@ internal sealed class PieceRequestQueue
     }
 
     /// <summary>
-    /// Returns the pieces to prioritise, most urgent first. Pieces from earlier results come last, because the engine
-    /// would otherwise keep their deadlines, which have passed.
+    /// Returns the pieces to prioritise, most urgent first. Pieces that only earlier calls returned are appended,
+    /// because their expired deadlines would otherwise keep them first in the BitTorrent engine's queue.
     /// </summary>
     /// <param name="isPending">Whether a piece is being fetched and has not arrived.</param>
     public IReadOnlyList<int> GetOrder(Func<int, bool> isPending)

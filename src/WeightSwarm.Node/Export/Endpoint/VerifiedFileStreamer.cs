@@ -24,7 +24,7 @@ internal sealed partial class VerifiedFileStreamer(
     private const long StallTimeoutMs = 15 * 60_000, FirstByteTimeoutMs = 25_000;
     private static readonly TimeSpan _trickleInterval = TimeSpan.FromSeconds(3);
 
-    /// <summary>Sends a range of a file to the response's body, or to a writer that leads to it.</summary>
+    /// <summary>Writes a byte range of a file to <paramref name="output"/>, by default the response body.</summary>
     /// <exception cref="ModelEndpointException">Data is missing or corrupt, and cannot be fetched now.</exception>
     internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter? output = null)
     {

@@ -49,8 +49,8 @@ internal sealed record RestoreOutcome(
 }
 
 /// <summary>
-/// Gets the pieces for a restore, and either writes them through a <see cref="RestorePipeline"/> or sends them to the
-/// command. The pieces that this node has are read from its own folders, and a separate BitTorrent engine downloads the
+/// Gets the pieces for a restore, and either writes them through a <see cref="RestorePipeline"/> or streams them to the
+/// CLI. The pieces that this node has are read from its own folders, and a separate BitTorrent engine downloads the
 /// rest, so local replicas are never modified.
 /// </summary>
 internal sealed class ModelRestorer(
@@ -71,7 +71,7 @@ internal sealed class ModelRestorer(
         QueueLimit = int.MaxValue,
     });
 
-    /// <summary>Where the pieces of a restore go: into a staging folder, or to the command.</summary>
+    /// <summary>Defines how a restore's pieces are delivered: written to a staging folder or sent to the CLI.</summary>
     private sealed record FetchPlan(
         ValidatedModelMetadata Content, string StagingFolder, Func<LocalPieceReader, Task<LocalCopyResult>> CopyLocal,
         Func<ITorrentEngine, RestoreDownloader> CreateDownloader)
@@ -91,7 +91,7 @@ internal sealed class ModelRestorer(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation) =>
         RunUntilStoppedAsync(request.Entry, token => RunAsync(request, report, token), cancellation);
 
-    /// <summary>Gets a model's metadata and commit proof for a command that writes the files itself.</summary>
+    /// <summary>Gets a model's metadata and commit proof for a restore in which the CLI writes the files.</summary>
     /// <exception cref="ControlException">The metadata is unavailable.</exception>
     public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
         Entry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
@@ -101,7 +101,7 @@ internal sealed class ModelRestorer(
             return (content, await CheckCommitProofAsync(content, [], "", token));
         }, cancellation);
 
-    /// <summary>Sends all the pieces that a command wants, and returns the bytes downloaded for that.</summary>
+    /// <summary>Streams the requested pieces to the CLI, and returns the number of bytes downloaded to do so.</summary>
     /// <param name="content">The model.</param>
     /// <param name="sender">The command's pieces and stream.</param>
     /// <param name="stagingFolder">The folder in which the command keeps the pieces, for error messages.</param>

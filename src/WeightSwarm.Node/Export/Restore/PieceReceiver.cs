@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Asks the daemon for the pieces that a staging folder lacks, and writes them there. Runs in the command's process.
+/// Requests the pieces that a restore's staging folder lacks from the daemon, and writes them. Runs in the CLI.
 /// </summary>
 internal sealed class PieceReceiver(
     AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreFileSelection selection,

@@ -7,8 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Sends the verified pieces that a command has asked for. Sending waits while the command is slower than the source.
-/// Not thread-safe.
+/// Streams verified pieces from the daemon to the CLI during a restore, with backpressure. Not thread-safe.
 /// </summary>
 internal sealed class PieceSender(
     ValidatedModelMetadata content, IEnumerable<int> wanted, IAsyncStreamWriter<TransferEvent> stream)

@@ -30,7 +30,7 @@ internal sealed class PieceWindow
     /// <summary>Removes a piece of the window that has been delivered.</summary>
     public void Complete(int piece) => _slices[piece / _piecesPerSlice].Active.Remove(piece);
 
-    /// <summary>Fills the window. Slices without a source only get the places that no other slice needs.</summary>
+    /// <summary>Adds waiting pieces until the window is full. Slices with no online source come last.</summary>
     public void Fill(SliceSet sourceless)
     {
         foreach (var (_, queue) in _slices.Where(slice => sourceless.Contains(slice.Key)))

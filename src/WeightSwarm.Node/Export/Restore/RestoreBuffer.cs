@@ -9,15 +9,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Passes a download on to the command that writes it. The engine writes a window of pieces to sparse files in the
-/// state folder, and each piece is deallocated once it has been sent, so a model of any size needs at most 512 MiB
-/// there, and at most a quarter of the free space.
+/// Buffers a restore's download on its way from the daemon to the CLI. The BitTorrent engine writes a window of pieces
+/// to sparse files in the state folder, and each piece is deallocated once sent, so a model of any size needs at most
+/// 512 MiB there, and at most a quarter of the free space.
 /// </summary>
 internal sealed class RestoreBuffer : IDisposable
 {
     /// <summary>
-    /// The engine must not upload, because the pieces that it believes it has are gone. It must also stay connected
-    /// when it has the whole window, because redialling takes up to 30 seconds.
+    /// BitTorrent engine settings that disable uploads, because sent pieces are deleted without the engine's knowledge,
+    /// and keep peers connected when all wanted pieces have arrived, because reconnecting takes up to 30 seconds.
     /// </summary>
     public static readonly ImmutableArray<string> EngineSettings =
         ["unchoke_slots_limit=0", "allowed_fast_set_size=0", "close_redundant_connections=0"];
@@ -68,7 +68,7 @@ internal sealed class RestoreBuffer : IDisposable
         throw new ControlException(
             ControlExit.NoSpace, "no-space",
             $"the file system of {state.FolderPath} cannot free parts of files, so the daemon needs " +
-            $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to pass on {content.Entry.Model}; restore " +
+            $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
             "fewer files at a time with --files, or into a folder that belongs to the daemon's user");
     }
 
@@ -77,13 +77,13 @@ internal sealed class RestoreBuffer : IDisposable
 
     public bool IsComplete => _sender.Missing.Count == 0;
 
-    /// <summary>The bytes passed on so far.</summary>
+    /// <summary>The number of bytes sent to the CLI so far.</summary>
     public long SentBytes { get; private set; }
 
-    /// <summary>Returns the folder of all buffers, which a daemon that was killed leaves behind.</summary>
+    /// <summary>Returns the parent folder of all restore buffers. It may have leftovers from a killed daemon.</summary>
     public static string GetParentFolder(StateFolder state) => Path.Combine(state.FolderPath, "restore-buffers");
 
-    /// <summary>Fills the window, and returns the engine's priorities for it.</summary>
+    /// <summary>Selects the next pieces to download. Returns each piece's priority: 1 if selected, else 0.</summary>
     public async Task<byte[]> FillWindowAsync(CancellationToken cancellation)
     {
         if (_fills++ % FillsPerSourceCheck == 0) _sourceless = await _findSourceless(cancellation);
@@ -143,7 +143,7 @@ internal sealed class RestoreBuffer : IDisposable
         if (!_files.TryRead(metainfo, piece, bytes.Span))
             throw new ControlException(
                 ControlExit.Failure, "disk",
-                $"{_content.Entry.Model}: {path} does not return what was written to it; check its volume and run " +
+                $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +
                 "the same command again");
         await _sender.SendAsync(piece, bytes, cancellation);
         _ = Posix.PunchHole(path, (piece - file.FirstPiece) * metainfo.PieceLength, metainfo.PieceLength);

@@ -35,7 +35,7 @@ internal sealed class RestoreDownloader(
 
     public bool IsPrivate { get; set; }
 
-    /// <summary>Chooses the pieces and takes them out of the staging folder; null to leave them there.</summary>
+    /// <summary>Selects the pieces to download and streams them to the CLI; null keeps them in staging.</summary>
     public RestoreBuffer? Buffer { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>

@@ -155,7 +155,7 @@ internal sealed class RestoreStagingFolder : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>Removes the folder if it is empty. It is not if the next restore has taken it over.</summary>
+    /// <summary>Removes the staging folder if it is empty. Also succeeds if another restore is now using it.</summary>
     private bool TryRemoveFolder()
     {
         try

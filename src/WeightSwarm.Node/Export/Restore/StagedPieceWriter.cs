@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>Finds the pieces that are in a restore's staging folder, and adds more without an engine.</summary>
+/// <summary>Checks which pieces a restore's staging folder has, and writes pieces directly to its files.</summary>
 internal sealed class StagedPieceWriter(
     RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report)
 {

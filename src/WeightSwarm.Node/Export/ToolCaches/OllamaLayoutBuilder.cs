@@ -18,14 +18,14 @@ public static class OllamaLayoutBuilder
         public ulong Bytes => File?.Bytes ?? (ulong)Encoding.UTF8.GetByteCount(Text);
     }
 
-    /// <summary>Whether a GGUF file of an adopted model is a layer other than its first weights.</summary>
+    /// <summary>Whether a file of a model imported from Ollama is a layer other than the primary weights.</summary>
     public static bool IsExtraLayer(LocateReply model, LocatedFileInfo file) => GetAdoptedName(model) is not null
         && file.Path != OllamaLayerNames.GetFileName(OllamaLayerNames.Weights)
         && ListAdoptedLayers(model).Any(layer => layer.File!.Path == file.Path);
 
     /// <summary>
-    /// Builds the layout for a GGUF file and an optional vision projector. A model that came from Ollama gets its
-    /// name, tag and other layers back. The last of the layout's texts is the manifest.
+    /// Builds Ollama's folder layout for a GGUF file and an optional vision projector. A model imported from Ollama
+    /// keeps its original name, tag and other layers. The manifest is the last item of the result's <c>Texts</c>.
     /// </summary>
     public static ToolCacheLayout Create(LocateReply model, LocatedFileInfo weights, LocatedFileInfo? projector)
     {
