@@ -67,7 +67,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             };
     }
 
-    /// <summary>Reports a folder that is below its quota but cannot grow without using the owner's reserve.</summary>
+    /// <summary>Reports a donated folder that is below its quota but whose volume is low on free space.</summary>
     private static Diagnostic? CheckFreeSpace(DonatedFolderStatus status)
     {
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);

@@ -18,7 +18,7 @@ internal sealed class ScrubDiagnostics(
 
     private volatile Reading? _last;
 
-    /// <summary>The oldest read time (Unix ms) among a number of held slices, and when that was determined.</summary>
+    /// <summary>A cached scan of local slices: oldest last-read time (Unix ms), slice count and scan time.</summary>
     private sealed record Reading(long OldestMs, int Slices, Instant At);
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)

@@ -7,13 +7,16 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// The owner's acknowledgement that a node alone in its network has the only copy of each model. It replaces the
-/// problems that report just that with a note, and changes no count, risk level or decision. Thread-safe.
+/// The owner's acknowledgement that a node alone in its network has the only copy of each model. It downgrades the
+/// single-copy warnings to an informational note, and changes no count, risk level or decision. Thread-safe.
 /// </summary>
 internal sealed class SingleCopyAcknowledgement(
     NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox)
 {
-    /// <summary>Creates the note. A failed join leaves no other trace here, so it keeps the advice on ports.</summary>
+    /// <summary>
+    /// Creates the informational diagnostic that replaces the single-copy warnings. It includes port forwarding advice,
+    /// because this node cannot detect that an invited node has failed to connect.
+    /// </summary>
     public static Diagnostic CreateNote(string portAdvice) => new(
         DiagnosticKinds.SingleCopy, "",
         "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +

@@ -17,7 +17,7 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
         await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach
         && Check(reach, reach.View.Watched, clock.Now, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
-    /// <summary>Returns the problem of these models, if any. A node without peers reports that instead.</summary>
+    /// <summary>Reports models blocked by unreachable holders; null if none, or if this node has no peers.</summary>
     internal static Diagnostic? Check(
         HolderReachability reach, IEnumerable<ModelReplicationSnapshot> models, Instant now, string portAdvice)
     {

@@ -47,7 +47,7 @@ internal sealed class NotificationFailureTracker : IDiagnosticSource
         Task.FromResult<IEnumerable<Diagnostic>>([.. _failing.Values.Where(failing => failing.IsDiagnostic)
             .Select(failing => new Diagnostic(
                 DiagnosticKinds.NotificationFailed, failing.Name,
-                $"Messages do not reach {failing.Name}: {failing.Problem}",
+                $"Cannot deliver notifications to {failing.Name}: {failing.Problem}",
                 "Once that is fixed, `weightswarm notify test` retries immediately")
             {
                 SinceMs = failing.SinceMs,

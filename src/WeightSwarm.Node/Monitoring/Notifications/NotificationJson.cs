@@ -18,8 +18,8 @@ internal static partial class NotificationJson
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>
-    /// Returns one JSON object in UTF-8, with the node's id and the time given in Unix milliseconds. No text exceeds
-    /// 4,096 bytes. With <paramref name="isSmall"/> neither does the object, which may then lose its lists.
+    /// Returns one JSON object in UTF-8, with the node's id and the time in Unix milliseconds. Each text is limited to
+    /// 4,096 bytes. <paramref name="isSmall"/> applies that limit to the whole object, emptying its lists if needed.
     /// </summary>
     public static byte[] Serialize(Notification notice, string node, long nowMs, bool isSmall = false)
     {

@@ -53,7 +53,7 @@ internal sealed partial class DownloadOriginMonitor(
         inbox.Post(new CoreInput.OriginSeen(entry.ModelId, finding));
     }
 
-    /// <summary>Checks an origin; null if this node lacks the hashes to judge its reply.</summary>
+    /// <summary>Checks a model's download URL; null if this node lacks the hashes to verify the response.</summary>
     private async Task<OriginProbeResult?> ProbeAsync(
         OriginCheckTask task, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
     {

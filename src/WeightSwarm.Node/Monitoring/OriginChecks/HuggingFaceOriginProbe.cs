@@ -75,7 +75,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
             : new OriginProbeResult(DownloadOriginState.Moved, current.Name);
     }
 
-    /// <summary>Judges a model that is gated now: this is a change only if it is known to have been public.</summary>
+    /// <summary>Classifies a model that is gated on Hugging Face: changed only if known to have been public.</summary>
     private static OriginProbeResult JudgeGated(ModelReplicationSnapshot model) => !WasPublic(model)
         ? new(DownloadOriginState.There, DownloadOriginCheckResult.AlwaysGated)
         : new(DownloadOriginState.Gated, model.Entry.Origin.Length > 0 ? "" : DownloadOriginCheckResult.WasPublic);
