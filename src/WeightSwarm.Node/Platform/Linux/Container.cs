@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// What differs in the container image: only volumes are permanent, and there is no systemd, sudo or firewall. The
-/// methods' advice is phrased to follow a colon, with commands in backticks.
+/// Detects the WeightSwarm container image and adapts advice to it: only volumes persist there, and it has no systemd,
+/// sudo or firewall. Advice from the methods is phrased to follow a colon, with commands in backticks.
 /// </summary>
 public static partial class Container
 {
@@ -28,10 +28,10 @@ public static partial class Container
     /// <summary>The image's mount point for donated space, which is its default donation.</summary>
     public const string DataFolder = "/data";
 
-    /// <summary>Whether this process runs in the image.</summary>
+    /// <summary>Whether this process runs in the WeightSwarm container image.</summary>
     public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
 
-    /// <summary>The words that follow the advice to mount a missing disk.</summary>
+    /// <summary>Suffix for a message that asks the user to mount a disk, explaining how or where to do it.</summary>
     internal static string MountAdvice => IsCurrent
         ? " on the host, and start the container again with the same volumes as before"
         : ", for example with `sudo mount -a`";
@@ -39,10 +39,10 @@ public static partial class Container
     /// <summary>The prefix for a command that changes the daemon's own files.</summary>
     internal static string Sudo => IsCurrent ? "" : "sudo ";
 
-    /// <summary>The words that follow a command which only the host can run; empty outside a container.</summary>
+    /// <summary>The suffix " on the host" for suggested commands in a container; empty outside a container.</summary>
     internal static string OnHost => IsCurrent ? " on the host" : "";
 
-    /// <summary>Whether an environment is that of the image.</summary>
+    /// <summary>Whether the given environment variables identify the WeightSwarm container image.</summary>
     public static bool IsSet(Func<string, string?> environment) => environment(Variable) == "1";
 
     /// <summary>
@@ -58,7 +58,7 @@ public static partial class Container
         { Type: "tmpfs" or "ramfs" or "devtmpfs" or "rootfs" } =>
             $"{path} is in memory ({mount.Type}), so its files are lost when the container or the host stops",
         _ when AnonymousVolumeRegex().IsMatch(mount.Root) =>
-            $"{path} is on an anonymous volume, which a new container does not get back",
+            $"{path} is on an anonymous volume, which is not reattached when the container is replaced",
         _ => null,
     };
 
@@ -84,7 +84,7 @@ public static partial class Container
     /// <summary>Returns advice for an absolute path that is mounted read-only.</summary>
     internal static string SuggestWritableMount(string path) =>
         MountEntry.Find(path) is not { Point: not "/" } mount ? SuggestVolume(path)
-            : $"create the container without :ro on the volume {mount.Point}; if it has none, the disk has errors: " +
+            : $"create the container without :ro on the volume {mount.Point}; if it has no :ro, the disk has errors: " +
                 "see `sudo dmesg` on the host";
 
     // Docker and Podman name an anonymous volume with 64 random hexadecimal digits.

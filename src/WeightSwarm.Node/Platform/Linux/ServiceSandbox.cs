@@ -42,7 +42,7 @@ public sealed class ServiceSandbox
             return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
                 $"weightswarm service install --read {ShellQuoting.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
-        return $"the service's user may not read '{path}': run this command with sudo, which offers to open it; or " +
+        return $"the service's user may not read '{path}': rerun with sudo to be offered an automatic fix; or " +
             $"grant access with `sudo chmod -R o+rX {ShellQuoting.Quote(path)}`, and with `chmod o+x` on any " +
             "restricted parent folders";
     }
@@ -67,8 +67,8 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Returns the service's subfolder of an absolute path if that subfolder exists and the path is not the
-    /// service's own. Otherwise returns the path.
+    /// Returns the <c>weightswarm</c> subfolder of an absolute path if that subfolder is writable, and the path itself
+    /// is not writable or, for the system service, belongs to another user. Otherwise returns the path.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {

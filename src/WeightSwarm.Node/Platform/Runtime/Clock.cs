@@ -17,8 +17,8 @@ public sealed class Clock(TimeProvider time)
     public TimeProvider Time => time;
 
     /// <summary>
-    /// Waits for a polling loop's next turn, which all loops take on whole seconds. The wait is up to a second shorter
-    /// than <paramref name="interval"/>, so it is unsuitable for timeouts.
+    /// Waits for the next poll, aligned to a whole second so that all polling loops wake together. The wait is up to a
+    /// second shorter than <paramref name="interval"/>, so it is unsuitable for timeouts.
     /// </summary>
     public Task WaitForPollAsync(TimeSpan interval, CancellationToken cancellation) =>
         _polls.WaitAsync(interval, cancellation);

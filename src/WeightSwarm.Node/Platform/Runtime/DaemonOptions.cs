@@ -36,9 +36,9 @@ public sealed record DaemonOptions
     public bool IsBound => !ListensOnAllAddresses && !IsLoopbackOnly;
 
     /// <summary>
-    /// The loopback address at which this machine reaches the gossip and BitTorrent ports, even while the interface is
-    /// down. A bound daemon derives it from its listen setting, so that daemons on different addresses of one machine
-    /// can use the same ports.
+    /// The loopback address at which this machine reaches the gossip and BitTorrent ports, even while the listen
+    /// interface is down. A daemon bound to one interface derives it from its listen setting, so that daemons on
+    /// different addresses of one machine can use the same ports.
     /// </summary>
     public IPAddress LocalAddress => ListensOnAllAddresses ? IPAddress.Loopback : IsLoopbackOnly ? Listen
         : new IPAddress([127, 254, .. Hash256.Compute(Encoding.UTF8.GetBytes(ListenText)).ToArray().AsSpan(0, 2)]);
@@ -71,8 +71,8 @@ public sealed record DaemonOptions
     public IPEndPoint? DashboardListen { get; init; }
 
     /// <summary>
-    /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. The servers of a bound daemon also
-    /// listen on the interface while it is up.
+    /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. For a daemon bound to one interface,
+    /// this is a loopback address, and the servers also listen on that interface while it is up.
     /// </summary>
     public IPAddress BindAddress =>
         !ListensOnAllAddresses ? LocalAddress : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
@@ -100,10 +100,10 @@ public sealed record DaemonOptions
     /// <summary>Whether the owner allows download origins that resolve to this machine or private addresses.</summary>
     public bool LocalOrigins { get; init; }
 
-    /// <summary>The proxies for requests to a hub that the owner chose. No other traffic uses them.</summary>
+    /// <summary>The proxies, used only for requests to Hugging Face or a mirror that the owner chose.</summary>
     public ProxySettings Proxies { get; init; } = new();
 
-    /// <summary>Returns the options for a request from a command that has its own proxy variables.</summary>
+    /// <summary>Returns a copy of the options that includes the calling CLI process's proxy variables.</summary>
     internal DaemonOptions WithCallerProxy(ProxyVariables caller) =>
         this with { Proxies = Proxies with { Caller = caller } };
 }

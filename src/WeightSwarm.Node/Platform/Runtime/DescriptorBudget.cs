@@ -20,10 +20,10 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     /// </summary>
     public const int Reserved = 94;
 
-    /// <summary>The descriptors of a temporary engine that has no file and no connection open.</summary>
+    /// <summary>File descriptors used by a temporary BitTorrent engine with no open files or connections.</summary>
     public const int PerIdleEngine = 6;
 
-    /// <summary>The number of temporary engines set aside for download jobs.</summary>
+    /// <summary>The number of temporary BitTorrent engines for download jobs that the budget allows for.</summary>
     public const int DownloadEngines = 2;
 
     private const int MinShared = 144;
@@ -41,10 +41,10 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     /// <summary>The lowest limit that the daemon can stay within.</summary>
     public int MinLimit => Fixed + MinShared;
 
-    /// <summary>The share of the engine that seeds and fetches replicas.</summary>
+    /// <summary>The descriptor limits of the BitTorrent engine that seeds and fetches replicas.</summary>
     public EngineDescriptors MainEngine => CreateEngineShare(GetShare(12), GetShare(16));
 
-    /// <summary>The share of each engine that serves one restore or one download job.</summary>
+    /// <summary>The descriptor limits of each BitTorrent engine that runs one restore or download job.</summary>
     public EngineDescriptors TemporaryEngine
     {
         get
@@ -57,22 +57,22 @@ internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     /// <summary>The number of restores that may download at the same time, 1 to 16.</summary>
     public int Restores => Math.Clamp(Shared / 1000, 1, 16);
 
-    /// <summary>The most inbound connections on the gossip port.</summary>
+    /// <summary>Maximum number of inbound connections on the gossip port.</summary>
     public int GossipConnections => Math.Min(GetShare(11), 512);
 
-    /// <summary>The most tunnels that end at this node, 2 to 128. Each needs up to two descriptors.</summary>
+    /// <summary>Maximum number of relay tunnels ending here, 2 to 128. Each needs up to two descriptors.</summary>
     public int Tunnels => Math.Min(GetShare(3) / 2, 128);
 
-    /// <summary>The most connections to the local HTTP port, and to the LAN ports together.</summary>
+    /// <summary>Connection limit of the loopback HTTP port. The LAN ports share a second limit of this size.</summary>
     public int HttpConnections => GetShare(6);
 
-    /// <summary>The most connections to the control socket.</summary>
+    /// <summary>Maximum number of connections to the control socket.</summary>
     public int ControlConnections => GetShare(8);
 
-    /// <summary>The most connections to the web seed proxy. Each needs a second descriptor for its origin.</summary>
+    /// <summary>Connection limit of the web seed proxy. Each connection needs a second descriptor upstream.</summary>
     public int WebSeedConnections => GetShare(3);
 
-    /// <summary>The most inotify(7) instances, of which a user has 128 for all programs.</summary>
+    /// <summary>Maximum number of inotify(7) instances. All of a user's programs share a limit of 128.</summary>
     public int FolderWatchers => Math.Min(GetShare(2), 32);
 
     /// <summary>Returns the most connections to each enabled LAN port: the model endpoint and the dashboard.</summary>

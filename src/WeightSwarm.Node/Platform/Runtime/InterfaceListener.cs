@@ -8,7 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>Gives Kestrel an <see cref="InterfaceListener"/> for the listen address of a bound daemon.</summary>
+/// <summary>Creates Kestrel's <see cref="InterfaceListener"/> when the daemon is bound to one interface.</summary>
 /// <param name="options">The daemon's options.</param>
 /// <param name="restrictsReplies">Whether replies may leave only through the interface.</param>
 internal sealed class InterfaceListenerFactory(DaemonOptions options, bool restrictsReplies)

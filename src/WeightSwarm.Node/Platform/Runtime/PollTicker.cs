@@ -13,7 +13,7 @@ internal sealed class PollTicker(TimeProvider time)
     private readonly Dictionary<long, Task> _ticks = [];
 
     /// <summary>
-    /// Waits until the last whole second within <paramref name="interval"/>. An interval below one second is exact.
+    /// Waits for <paramref name="interval"/>, with the end rounded down to a whole second. Sub-second waits are exact.
     /// </summary>
     public Task WaitAsync(TimeSpan interval, CancellationToken cancellation)
     {

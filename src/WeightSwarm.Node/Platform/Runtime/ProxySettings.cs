@@ -1,18 +1,18 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// Selects the proxy for requests to a hub that the owner chose. The calling command's variables come first, then the
-/// configuration, then the daemon's own variables.
+/// Selects the proxy for requests to Hugging Face or a mirror that the owner chose. The calling CLI's environment
+/// variables take precedence, then the configuration, then the daemon's environment variables.
 /// </summary>
 public sealed record ProxySettings
 {
-    /// <summary>The variables of the command that made the request.</summary>
+    /// <summary>The proxy environment variables of the CLI process that made the request.</summary>
     public ProxyVariables Caller { get; init; } = ProxyVariables.None;
 
     /// <summary>The settings <c>hub.proxy</c> and <c>hub.no-proxy</c>.</summary>
     public ProxyVariables Configured { get; init; } = ProxyVariables.None;
 
-    /// <summary>The variables that the daemon was started with.</summary>
+    /// <summary>The proxy environment variables that the daemon was started with.</summary>
     public ProxyVariables Inherited { get; init; } = ProxyVariables.None;
 
     /// <summary>Returns the proxy for a URL; null to connect directly, as always for this machine.</summary>

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>How far the daemon has got with starting. Thread-safe.</summary>
+/// <summary>Tracks the daemon's startup progress. Thread-safe.</summary>
 internal sealed class StartupProgress
 {
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -9,7 +9,7 @@ internal sealed class StartupProgress
     /// <summary>Completes when the daemon accepts commands.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Records that so many of the local models have been loaded. The count never falls.</summary>
+    /// <summary>Records how many local models have been loaded. A lower count than before is ignored.</summary>
     public void SetLoaded(int loaded, int total)
     {
         if (loaded < Volatile.Read(ref _loaded)) return;
