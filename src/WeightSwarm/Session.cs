@@ -28,7 +28,7 @@ internal sealed class Session(
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
     public SudoCaller? Caller => field ??= SudoCaller.Find(terminal.Environment, IsRoot);
 
-    /// <summary>The environment of the person at the keyboard, in which their token, caches and desktop are.</summary>
+    /// <summary>The invoking user's environment, even under sudo. Locates their token, caches and desktop.</summary>
     public Func<string, string?> CallerEnvironment => Caller is { } caller ? caller.GetVariable : terminal.Environment;
 
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>

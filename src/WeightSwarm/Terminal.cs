@@ -34,7 +34,7 @@ internal sealed record Terminal
     /// <summary>The path by which this program was run, if the shell does not find it by name.</summary>
     public Func<string?> FindProgramPath { get; init; } = () => null;
 
-    /// <summary>Completes the commands that messages suggest; null leaves them as they are.</summary>
+    /// <summary>Adds sudo, <c>--state</c> and so on to commands suggested in messages; null disables that.</summary>
     public SuggestedCommands? Commands { get; init; }
 
     /// <summary>Whether colour is disabled by a non-empty NO_COLOR variable (https://no-color.org).</summary>

@@ -123,8 +123,8 @@ internal static class AdoptCommand
     }
 
     /// <summary>
-    /// Selects the models to share, asking the user when interactive. The code is a failure if a model that the user
-    /// named was left out.
+    /// Selects the models to share, asking the user when interactive. Also returns an exit code, which indicates
+    /// failure if a model that the user named was skipped.
     /// </summary>
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>

@@ -34,7 +34,7 @@ internal static class DonateCommand
         var takeOver = CreateTakeOverOption();
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Under sudo, open PATH to the system service without asking",
+            Description = "Under sudo, grant the system service access to PATH without asking",
         };
         var command = new Command("donate", "Donate disk space, resize a donation, or take it back")
         {

@@ -76,7 +76,7 @@ internal static class EnvCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Returns the daemon's outside addresses; an older daemon reports none.</summary>
+    /// <summary>Returns the URLs at which other machines reach the daemon; an older daemon reports none.</summary>
     private static async Task<DashboardReply> GetRemoteAccessAsync(DaemonConnection daemon, UserLocation user)
     {
         try

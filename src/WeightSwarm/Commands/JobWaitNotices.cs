@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
-/// Prints why a job waits where no progress bar shows it, so that the command does not seem to hang. Prints nothing
-/// with <c>--json</c>. Thread-safe.
+/// Prints why a download job is waiting when there is no progress bar, so that the command does not seem to hang.
+/// Prints nothing with <c>--json</c>. Thread-safe.
 /// </summary>
 internal sealed class JobWaitNotices(Session session)
 {
@@ -17,7 +17,7 @@ internal sealed class JobWaitNotices(Session session)
     private readonly Lock _lock = new();
     private readonly Dictionary<uint, (string Reason, long Since, bool IsPrinted)> _waits = [];
 
-    /// <summary>Previews a model. The call reports no progress, so a wait for a hub is read from the jobs.</summary>
+    /// <summary>Previews a model. That call reports no progress, so this polls the jobs to explain delays.</summary>
     public static async Task<PreviewReply> PreviewAsync(DaemonConnection daemon, Session session, AddRequest request)
     {
         var notices = new JobWaitNotices(session);

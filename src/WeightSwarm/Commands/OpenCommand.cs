@@ -60,7 +60,7 @@ internal static class OpenCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Starts a browser, under sudo as the caller and never as root. Returns whether it did.</summary>
+    /// <summary>Starts a browser and returns whether that worked. Under sudo, runs it as the invoking user.</summary>
     private static async Task<bool> LaunchAsync(string address, Session session, HostMachine machine)
     {
         var environment = session.CallerEnvironment;

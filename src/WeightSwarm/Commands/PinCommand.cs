@@ -23,7 +23,7 @@ internal static class PinCommand
     public static Command CreateUnpin(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var command = new Command("unpin", "Let the planner decide again how much of a model this node keeps")
+        var command = new Command("unpin", "Unpin a model, so that this node no longer has to keep all of it")
         {
             model,
         };

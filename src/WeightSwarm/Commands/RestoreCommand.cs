@@ -111,8 +111,8 @@ internal static class RestoreCommand
     }
 
     /// <summary>
-    /// Uses the folder from this process, unless the daemon has the same rights or the folder is one that only the
-    /// daemon can write to.
+    /// Runs the restore in this process. Delegates it to the daemon instead if that runs as the same user, owns the
+    /// target folder or may have access that the user lacks, and for a test restore.
     /// </summary>
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
         DaemonConnection daemon, Options options, Session session, ProgressDisplay.ProgressCallback report)

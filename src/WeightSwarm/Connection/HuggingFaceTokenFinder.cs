@@ -8,8 +8,8 @@ internal static class HuggingFaceTokenFinder
     private const int MaxFileBytes = 4096;
 
     /// <summary>
-    /// Returns the token, or empty. Under sudo, that is the caller's or else root's. Ignores token files if the server
-    /// is not Hugging Face's own.
+    /// Returns the access token, or an empty string. Under sudo, tries the invoking user's and then root's. Ignores
+    /// token files if the server is not Hugging Face's own.
     /// </summary>
     public static string Find(Session session, bool isOtherHub)
     {

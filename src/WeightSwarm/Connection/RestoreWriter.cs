@@ -3,24 +3,24 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>The user with whose rights a restore uses its folder, and whether those are enough.</summary>
+/// <summary>The user account that a restore accesses its target folder as, and whether it has permission.</summary>
 /// <param name="User">The user; null for this process's own rights.</param>
 /// <param name="Folder">The absolute path of the restore's folder.</param>
 /// <param name="IsDenied">Whether the user lacks the permission that the restore needs.</param>
 internal sealed record RestoreWriter(UnixUser? User, string Folder, bool IsDenied)
 {
-    /// <summary>The id of the user who owns the nearest existing folder; null if that is not known.</summary>
+    /// <summary>User id of the owner of the target folder or its nearest existing parent; null if unknown.</summary>
     public uint? FolderOwner { get; private init; }
 
     /// <summary>Whether the path leads through a symbolic link that a user other than root controls.</summary>
     public bool HasUserLink { get; private init; }
 
-    /// <summary>Whether only root can change the nearest existing folder, or replace one that leads to it.</summary>
+    /// <summary>Whether only root can modify or replace the existing folders on the path to the target.</summary>
     public bool IsRootOnly { get; private init; }
 
     /// <summary>
-    /// Chooses the sudo caller. Root without one acts as the user who controls the folder, if any, because that user
-    /// could replace anything in it with a link.
+    /// Chooses the account to restore as: under sudo, the invoking user. Plain root writes as the nearest non-root
+    /// owner on the target path, if any, because that user could replace anything below with a symbolic link.
     /// </summary>
     public static RestoreWriter Choose(string folder, bool onlyReads, Session session)
     {

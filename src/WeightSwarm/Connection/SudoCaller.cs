@@ -34,8 +34,8 @@ internal sealed class SudoCaller
     }
 
     /// <summary>
-    /// Returns a variable as it would be without sudo. The user controls the value, so root must not open a file or run
-    /// a program that it names with more rights than an argument of the command would get.
+    /// Returns an environment variable as it would be without sudo. The invoking user controls the value, so a file or
+    /// program that it names must be trusted no more than one given as a command-line argument.
     /// </summary>
     public string? GetVariable(string name) => name switch
     {
@@ -51,8 +51,7 @@ internal sealed class SudoCaller
         : throw new CliException(ExitCode.Usage, "bad-environment", $"SUDO_UID is '{text}', which is not a user id");
 
     /// <summary>
-    /// Reads the environment of the parent process if that is sudo. In a root shell it is not, and only the shell's own
-    /// variables count.
+    /// Reads the invoking user's environment from the parent sudo process. Empty for other parents, such as a shell.
     /// </summary>
     private static ImmutableDictionary<string, string> ReadOriginalEnvironment()
     {

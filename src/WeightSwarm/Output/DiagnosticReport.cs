@@ -30,7 +30,7 @@ internal static class DiagnosticReport
         text.Line(Summarise(diagnostics), style);
     }
 
-    /// <summary>Completes the suggested commands, as text output does, for JSON output.</summary>
+    /// <summary>Adds any required sudo, program path and <c>--state</c> to a diagnostic's commands, for JSON.</summary>
     public static TroubleInfo WithStateOption(Session session, TroubleInfo diagnostic)
     {
         if (session.Terminal.Commands is not { } commands) return diagnostic;

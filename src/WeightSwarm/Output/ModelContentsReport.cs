@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The tables of <c>show</c>. A terminal gets only the most important rows of a long one.</summary>
+/// <summary>Prints the file and holder tables of <c>show</c>. On a terminal, long tables are truncated.</summary>
 internal static class ModelContentsReport
 {
     private const int MaxRows = 20;
@@ -25,7 +25,7 @@ internal static class ModelContentsReport
             "--wide lists all.");
     }
 
-    /// <summary>Writes the holders. A terminal gets those that do not count, or are offline, first.</summary>
+    /// <summary>Writes the nodes that store the model. On a terminal, uncounted and offline ones come first.</summary>
     public static void WriteHolders(TextOutput text, IReadOnlyList<HolderInfo> holders)
     {
         var shown = text.GetShownCount(holders.Count, MaxRows);

@@ -87,7 +87,7 @@ internal sealed class ModelHealthTextReport
                 "`weightswarm health --wide` lists all.");
     }
 
-    /// <summary>Writes a list below the table. It is shortened only if the table is.</summary>
+    /// <summary>Writes notes below the model table, truncating the list only if the table was truncated.</summary>
     private void WriteNotes<T>(TextOutput text, List<T> notes, string noun, Action<T> write)
     {
         var shown = _reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;

@@ -30,7 +30,7 @@ internal sealed class TextOutput
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
 
-    /// <summary>Completes the commands in sentences. Tables and unwrapped lines are left as they are.</summary>
+    /// <summary>Adds sudo, <c>--state</c> etc. to suggested commands, except in tables and unwrapped lines.</summary>
     public SuggestedCommands? Commands { get; init; }
 
     /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>

@@ -103,7 +103,7 @@ internal static class WhatIfPlanPrinter
         var lost = (double)reply.Models.Sum(model => model.DrawsLost) / reply.Draws;
         return FormattableString.Invariant($"{lost:0.##} of {Plural.Format(reply.Models.Count, "model")} lost ")
             + FormattableString.Invariant($"({100 * lost / reply.Models.Count:0.##} %); ")
-            + "a model is lost with any one of its parts";
+            + "a model is lost if any one of its parts is lost";
     }
 
     private static string FormatNodesGone(WhatIfReply reply) =>

@@ -29,7 +29,7 @@ internal static partial class DiskFinder
 
     private sealed record Mount(string Device, string Point, string Type, bool IsWritable);
 
-    /// <summary>Returns one entry per file system, the state folder's first and then the roomiest.</summary>
+    /// <summary>Returns one entry per file system: the state folder's first, then by descending free space.</summary>
     public static async Task<IReadOnlyList<Disk>> FindAsync(
         HostMachine machine, string stateFolder, TimeProvider clock, CancellationToken cancellation)
     {

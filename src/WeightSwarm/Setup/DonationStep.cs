@@ -49,7 +49,7 @@ internal sealed class DonationStep(Session session, HostMachine machine, SetupPr
             : ByteSize.FormatCompact(megabytes / scale * scale * 1_000_000).Replace(" ", "", StringComparison.Ordinal);
     }
 
-    /// <summary>Returns null for no donation. Unlike in <c>donate</c>, 0 does not take an existing one back.</summary>
+    /// <summary>Parses a size; null for "none" or 0. Unlike <c>donate 0</c>, that keeps an existing donation.</summary>
     private static DonateArguments? ParseSize(string text)
     {
         if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;

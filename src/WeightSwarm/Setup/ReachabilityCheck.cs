@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Setup;
 /// <param name="Advice">Sentences on how to improve it; none if there is nothing to do.</param>
 internal sealed record Reachability(string State, string Text, IReadOnlyList<string> Advice);
 
-/// <summary>Reports the result of the members' dial-back. No outside service is asked.</summary>
+/// <summary>Reports whether other members could connect back to this node. Uses no external service.</summary>
 internal static class ReachabilityCheck
 {
     private const string Untested = "untested";

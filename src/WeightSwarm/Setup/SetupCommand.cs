@@ -15,7 +15,7 @@ internal static class SetupCommand
 
     public static Command Create(CommandLine commandLine, HostMachine machine)
     {
-        var invite = CreateOption("--invite", "INVITE", "Join the network of this invite");
+        var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
         var at = new Option<string[]>("--at")
         {
             Description = "With --invite, also look for a member at this address or DNS name; may be repeated",
@@ -37,8 +37,8 @@ internal static class SetupCommand
         }.AcceptOnlyFromAmong("yes", "no");
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Do not ask, and take the default for what is neither specified nor set up: a new public " +
-            "network, half of the free space, and access for the user who ran sudo; also opens --folder to the service",
+            Description = "Do not ask; use defaults for anything not specified or already set up: a new public " +
+            "network, half of the free space, and access for the sudo user; also lets the service write to --folder",
         };
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli.Setup;
 
-/// <summary>The answers given on the command line. Null means that the question is still open.</summary>
+/// <summary>The command-line options of <c>setup</c>. A null value was not given, and may be prompted for.</summary>
 internal sealed record SetupOptions
 {
     /// <summary>The value of <c>--donate</c> and <c>--user</c> that skips the step.</summary>
@@ -27,6 +27,6 @@ internal sealed record SetupOptions
 
     public bool? SingleCopy { get; init; }
 
-    /// <summary>Whether to take the default for every open question.</summary>
+    /// <summary>Whether to use defaults instead of prompting for options that were not given.</summary>
     public bool Yes { get; init; }
 }

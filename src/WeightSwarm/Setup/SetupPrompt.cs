@@ -10,7 +10,7 @@ internal sealed class SetupPrompt(Session session, bool yes)
 
     public bool IsInteractive => session.CanAsk && !yes;
 
-    /// <summary>Whether an open question is answered at all, by the user or by <c>--yes</c>.</summary>
+    /// <summary>Whether prompts can be answered, either interactively or with defaults by <c>--yes</c>.</summary>
     public bool HasAnswers => session.CanAsk || yes;
 
     /// <summary>Prints an empty line and the context of the next question.</summary>
