@@ -64,8 +64,8 @@ internal sealed class NodeRecordPublisher(
     }
 
     /// <summary>
-    /// Returns the time (monotonic) at which the node record is next due. Changes are batched, except a few of the
-    /// addresses or the donation: a node that has just joined cannot be dialled or planned for until those are known.
+    /// Returns when (monotonic) the node record is next due. Changes are batched, but a few changes of address or
+    /// donated space skip batching: peers need both before they can dial a new node or place replicas on it.
     /// </summary>
     public long GetNextDueMs()
     {

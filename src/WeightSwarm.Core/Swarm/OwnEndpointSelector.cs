@@ -11,9 +11,9 @@ using OwnEndpoint = (System.Net.IPAddress Ip, int GossipPort, int TorrentPort);
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Selects the endpoints for this node's record. The first of each address family is the one for the internet, which
-/// is the address that peers observe unless the node has a public one of its own. Private addresses follow only if a
-/// peer can use them, because older daemons count all homes that list the same private subnet as one.
+/// Selects the endpoints to publish in this node's record. Each address family's internet address comes first: the
+/// node's own public address, or else the one that peers observe. Private addresses follow only if a peer can use them,
+/// because older daemons treat all nodes that list the same private subnet as one failure domain.
 /// </summary>
 internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker reachability, MemberTable members)
 {

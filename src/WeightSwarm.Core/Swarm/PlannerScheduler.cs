@@ -40,7 +40,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.ModelsWanted
         or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
 
-    /// <summary>Notes a peer's record that may bring a new model, or the first holder of one of its slices.</summary>
+    /// <summary>Requests an early planner pass if a record may add a model or a slice's first source.</summary>
     public void OnRecord(Record record)
     {
         if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;

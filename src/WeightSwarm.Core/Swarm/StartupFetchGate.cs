@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Decides when a node that has just started may fetch. A needless fetch costs only traffic, so it does not wait out
-/// the quiet period as releases and failure reports do. It waits until it knows what the network holds and what is on
-/// its own disks.
+/// Decides when a node that has just started may fetch: once it knows what the network stores and what is on its own
+/// disks. Unlike replica deletions and failure reports, fetches need not wait for the end of the startup quiet period,
+/// because an unnecessary fetch costs only traffic.
 /// </summary>
 internal sealed class StartupFetchGate(
     GossipRecordSet records, GossipCoordinator gossip, ClockMonitor clocks, LocalNodeHealthMonitor trust, Instant start)
@@ -19,15 +19,15 @@ internal sealed class StartupFetchGate(
 
     private long _lastBacklogMs = long.MinValue;
 
-    /// <summary>Whether this node has reconciled with a peer since startup, and received what it lacked.</summary>
+    /// <summary>Whether this node has synchronised with a peer since startup and received missing records.</summary>
     public bool IsReconciled { get; private set; }
 
-    /// <summary>Whether the host has yet to search its folders for replicas that its database does not list.</summary>
+    /// <summary>Whether the daemon has yet to scan its folders for replicas that its database does not list.</summary>
     public bool IsSearchPending { get; set; }
 
     /// <summary>
-    /// Whether fetches may start. After a jump of the wall clock, as after system sleep, the streams that were
-    /// reconciled may be dead, so the whole quiet period applies.
+    /// Whether fetches may start. After a wall clock jump, as after system sleep, the peer connections used to
+    /// synchronise may be dead, so fetches wait for the full quiet period.
     /// </summary>
     public bool IsOpen(Instant now) => trust.HasRecovered
         && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && clocks.JumpedMs is null);

@@ -70,7 +70,7 @@ internal sealed class SwarmComponents
         Audits.Republish();
     }
 
-    /// <summary>Updates the free space in the node record. It includes what the reader cache can give up.</summary>
+    /// <summary>Updates the free space in the node record, counting evictable cached slices as free.</summary>
     public void AdvertiseFreeSpace() => Node.OnFreeSpaceChanged(Replication.Space is { IsPaused: false } space
         ? space with { FreeBytes = space.FreeBytes + Replication.SpareCacheBytes } : Replication.Space);
 

@@ -203,7 +203,7 @@ public sealed class SwarmCore
 
     // The remaining members are read-only queries for the driver and for display.
 
-    /// <summary>The catalogue and this node's share of it, for use on any thread. Copies nothing.</summary>
+    /// <summary>The network view, local slices, pins and plan, for use on any thread. No data is copied.</summary>
     public SwarmSnapshot Snapshot => new(View, Held, Pinned, Plan);
 
     /// <summary>This node's id.</summary>
@@ -244,9 +244,9 @@ public sealed class SwarmCore
 
     /// <summary>The model slices that this node stores, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
-    /// <summary>The slices that are stored only for readers, by model id. They are not in <see cref="Held"/>.</summary>
+    /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
-    /// <summary>Measures the reader cache, apart from the slices that <paramref name="read"/> needs.</summary>
+    /// <summary>Returns the slice cache's space usage, excluding slices that <paramref name="read"/> needs.</summary>
     public CacheRoom GetCacheRoom(SliceRead read) => View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
@@ -261,7 +261,7 @@ public sealed class SwarmCore
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
-    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned => _parts.Replication.Pinned;
     /// <summary>The owner's rules for models that this node must not store.</summary>
     public ModelDeclineRuleSet Declines => _parts.Replication.Declines;
@@ -348,7 +348,7 @@ public sealed class SwarmCore
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
-    /// <summary>Whether this node has just started, knows the catalogue, and waits for a folder search.</summary>
+    /// <summary>Whether this node has synchronised after startup but has yet to scan its disks for replicas.</summary>
     public bool AwaitsFolderSearch =>
         _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Trust.IsQuiet(Now);
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// The immutable parts of a <see cref="SwarmCore"/> at one moment. Work that grows with the catalogue runs on a
-/// snapshot and on another thread, because a node whose core responds late considers itself overloaded.
+/// An immutable snapshot of a <see cref="SwarmCore"/>. It lets work proportional to the catalogue's size run on another
+/// thread, because a node whose event loop runs late considers itself overloaded.
 /// </summary>
 /// <param name="View">The network; null until the network rules have been received.</param>
 /// <param name="Held">The slices that this node stores, by model id.</param>

@@ -36,7 +36,7 @@ internal sealed class FetchClaimReputation
 
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
-    /// <summary>Pardons an unreliable node that announces a fetch after its penalty ends; true if it did.</summary>
+    /// <summary>Trusts an unreliable node's fetch announcements again if its penalty has ended; true if so.</summary>
     public bool TryForgive(NodeId node, Timings timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);

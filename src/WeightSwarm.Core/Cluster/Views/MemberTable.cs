@@ -38,7 +38,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>Members that joined or gained an address, in order; reset when one leaves or loses its own.</summary>
+    /// <summary>Members that joined or gained an address, in order. Cleared on any departure or lost address.</summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>

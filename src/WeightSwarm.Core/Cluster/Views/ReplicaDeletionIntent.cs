@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <summary>Another node's announcement that it intends to delete its replica of a model slice.</summary>
 public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Ticket)
 {
-    /// <summary>The model for which the node is making room; null for any other release.</summary>
+    /// <summary>The model that will use the freed space; null if the deletion has another reason.</summary>
     public Hash256? Beneficiary { get; init; }
 }
 

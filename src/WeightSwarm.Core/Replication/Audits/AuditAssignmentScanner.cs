@@ -37,7 +37,7 @@ internal sealed class AuditAssignmentScanner(
     /// <summary>Monotonic time at which the next audit window opens.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    /// <summary>Whether a window has opened since the last scan, or the wall clock was set to another.</summary>
+    /// <summary>Whether the audit window has changed since the last scan, including by a wall clock jump.</summary>
     public bool IsWindowDue(Timings timings, Instant now) => AuditWindows.GetWindow(now.UnixMs, timings) != _window;
 
     /// <inheritdoc cref="AuditTurnPlanner.NoteMissed"/>

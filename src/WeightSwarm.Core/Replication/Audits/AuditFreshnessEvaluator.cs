@@ -59,8 +59,8 @@ public sealed class AuditFreshnessEvaluator(
     public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
     /// <summary>
-    /// Whether a replica has not passed for 1.75 periods, by when all windows of the following round have opened. False
-    /// if one of its auditors' reports is full, because that may omit the pass.
+    /// Whether a replica has passed no audit for 1.75 audit periods, long enough for all its auditors to have been due.
+    /// False if an auditor's report is at its size limit, because it may then omit a passed audit.
     /// </summary>
     internal bool IsOverdue(ReplicaKey copy)
     {

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// This node's pending audits, one per replica. Each holder gets one challenge at a time, and its routine turns wait
-/// for any other audit that is due. A backlog costs nothing while it waits. Times are monotonic.
+/// This node's pending audits, one per replica. Each audited node gets one challenge at a time, and routine audits
+/// yield to any other audit of that node that is due. Waiting audits use no CPU time. Times are monotonic.
 /// </summary>
 internal sealed class AuditQueue
 {
@@ -33,12 +33,12 @@ internal sealed class AuditQueue
     /// <summary>Earliest time at which an audit can start, or <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>Whether any routine turn is pending.</summary>
+    /// <summary>Whether any routine (regularly scheduled) audit is pending.</summary>
     public bool HasTurns => _turns > 0;
 
     public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
 
-    /// <summary>Whether a challenge to a holder has timed out since it last had no pending audits.</summary>
+    /// <summary>Whether a challenge to a node has timed out. Reset once the node has no pending audits.</summary>
     public bool HasTimedOut(NodeId holder) => _holders.GetValueOrDefault(holder)?.HasTimedOut ?? false;
 
     /// <summary>Queues an audit, unless the replica has one whose reason has equal or higher priority.</summary>
@@ -67,7 +67,7 @@ internal sealed class AuditQueue
         return audit;
     }
 
-    /// <summary>Holds back a holder's audits until its challenge has ended and the given time has come.</summary>
+    /// <summary>Blocks further audits of a node until this challenge ends and the given time is reached.</summary>
     public void OnChallengeStarted(NodeId holder, long notBeforeMs)
     {
         var audits = GetOrAdd(holder);

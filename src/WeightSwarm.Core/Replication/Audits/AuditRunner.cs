@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 internal sealed class AuditRunner(
     NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
-    /// <summary>Number of replica histories above which those that hold only an outdated pass are deleted.</summary>
+    /// <summary>Number of audit histories above which those with only an outdated passed audit are deleted.</summary>
     internal const int MaxHistories = 50_000;
 
     private const int MaxConcurrent = 16, MaxTries = 3;
@@ -46,7 +46,7 @@ internal sealed class AuditRunner(
         foreach (var (copy, audits) in saved) Tracker.Restore(copy, audits);
     }
 
-    /// <summary>Republishes the report at the next tick, because some nodes may have dropped it.</summary>
+    /// <summary>Republishes the audit report at the next tick, because some nodes may have dropped it.</summary>
     public void Republish() => _republish |= Tracker.Copies.Count > 0 || _reportedMs != long.MinValue;
 
     public V1.AuditReport? BuildReportIfDue(Timings timings, Instant now)
@@ -167,7 +167,7 @@ internal sealed class AuditRunner(
             timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
-    /// <summary>Whether the replica has passed in the current round, here or by another auditor's report.</summary>
+    /// <summary>Whether the replica has passed an audit in this audit round, by this or another auditor.</summary>
     private bool HasPassed(ReplicaKey copy, SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
@@ -237,8 +237,8 @@ internal sealed class AuditRunner(
     private static long GetRetryDelayMs(Timings timings) => timings.AuditMs / 12;
 
     /// <summary>
-    /// Returns the monotonic time at which the next audit report is due: soon after the first unreported passed audit,
-    /// but at most four times per audit period. It waits a while for pending turns, so that one report covers a window.
+    /// Returns when (monotonic) the next audit report is due: soon after the first unreported passed audit, but at most
+    /// four times per audit period. Pending routine audits delay it, so that one report covers an audit window.
     /// </summary>
     public long GetReportDueMs(Timings timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue

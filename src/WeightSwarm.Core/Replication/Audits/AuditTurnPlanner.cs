@@ -9,48 +9,49 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Queues this node's routine audits (turns) when a window opens; see <see cref="AuditWindows"/>. The auditors of a
-/// holder's round are those of the epoch in which it starts. The auditor of rank k takes its turn in the round's window
-/// k, or in a later one if the replica has still not passed. A holder that missed a window is audited when it returns.
-/// For an overdue replica, an auditor waits neither for its own window nor, if it has missed one, for the next.
+/// Queues this node's routine audits (turns) when one of the <see cref="AuditWindows"/> opens. Each replica is audited
+/// once per round of three windows, by the auditors assigned when the round starts. Auditor k acts in window k, or in a
+/// later one if the replica has still not passed an audit. A node that was offline during a window is audited when it
+/// returns. An overdue replica may be audited before the auditor's own window, or between windows after a missed one.
 /// </summary>
 internal sealed class AuditTurnPlanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>
-    /// Largest network in which an auditor makes up for all turns of a missed window. In a larger one, other auditors
-    /// are likely to step in, and so many nodes start each day that the holders' disks would never sleep.
+    /// Largest network in which an auditor catches up on all audits of a time window that it missed. In a larger one,
+    /// other auditors are likely to step in, and so many nodes start each day that audited disks would never spin down.
     /// </summary>
     private const int MaxNodesToCatchUp = 8;
 
     private readonly SortedSet<NodeId> _missed = [];
 
     /// <summary>
-    /// The turns to queue for one holder: those up to <c>MaxRank</c> and those of overdue replicas, spread over
-    /// <c>LengthMs</c> from the monotonic time <c>FromMs</c> plus <c>StepMs</c> per rank, which is 0 in a window.
+    /// When to audit one node's replicas. Covers overdue replicas and those for which this node's auditor rank is at
+    /// most <c>MaxRank</c>. Audits are spread over <c>LengthMs</c>, starting at the monotonic time <c>FromMs</c> + rank
+    /// * <c>StepMs</c>. <c>StepMs</c> is 0 during an audit window.
     /// </summary>
     private readonly record struct HolderPlan(int MaxRank, long FromMs, long LengthMs, long StepMs);
 
-    /// <summary>A replica to audit, this node's rank among its auditors, and this node's last pass of it.</summary>
+    /// <summary>A replica, this node's rank among its auditors, and when it last passed this node's audit.</summary>
     private sealed record Turn(ReplicaKey Copy, int Rank, long PassedMs);
 
-    /// <summary>Returns the epoch whose auditors are responsible for a replica's current round.</summary>
+    /// <summary>Returns the audit period (epoch) whose assigned auditors currently audit a replica.</summary>
     public static long GetEpoch(ReplicaKey copy, long unixMs, Timings timings) =>
         AuditSchedule.GetEpoch(copy, AuditWindows.GetRoundStartMs(copy.Holder, unixMs, timings), timings);
 
     /// <summary>
-    /// Returns the time from which a passed audit makes a turn unnecessary, in Unix milliseconds. This is the start of
-    /// the round, less the unit by which reports round times down. A pass that is almost a period old never counts, or
-    /// a holder that is only online just before its round starts would be audited every second period.
+    /// Returns the earliest time (Unix ms) at which a passed audit still makes a routine audit unnecessary: the start
+    /// of the node's audit round, minus the time resolution of audit reports. An audit almost a period old never
+    /// counts; otherwise a node that is online only just before its round would be audited every second period.
     /// </summary>
     public static long GetSufficientPassMs(NodeId holder, long unixMs, Timings timings) => Math.Max(
         AuditWindows.GetRoundStartMs(holder, unixMs, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod,
         unixMs - timings.AuditMs * 11 / 12);
 
-    /// <summary>Notes that a holder was offline for a turn in the current window.</summary>
+    /// <summary>Records that a node was offline when its routine audit was due in the current audit window.</summary>
     public void NoteMissed(NodeId holder) => _missed.Add(holder);
 
-    /// <summary>Queues the turns of the last window that opened. Call once per window.</summary>
+    /// <summary>Queues the routine audits for the most recent audit window. Call once per window.</summary>
     public void PlanWindow(SwarmView view, Func<AuditSchedule> getSchedule, Instant now)
     {
         _missed.Clear();
@@ -61,7 +62,7 @@ internal sealed class AuditTurnPlanner(
         QueueTurns(view, plans, getSchedule, now);
     }
 
-    /// <summary>Queues the turns for those of the holders, now back online, that missed the last window.</summary>
+    /// <summary>Queues routine audits of nodes that missed the last audit window and are now back online.</summary>
     public void PlanReturns(SwarmView view, List<NodeId> returned, Func<AuditSchedule> getSchedule, Instant now)
     {
         var missed = returned.FindAll(_missed.Remove);
@@ -88,13 +89,13 @@ internal sealed class AuditTurnPlanner(
     }
 
     /// <summary>
-    /// Plans turns outside a window. The backup auditors follow within hours, because the two nodes may never be online
-    /// together in a later window. The first waits until a holder that has just started has loaded its replicas.
+    /// Schedules missed audits outside an audit window. The first auditor gives a restarted node time to load its
+    /// replicas. Backup auditors follow within hours, as they may never be online with that node in a later window.
     /// </summary>
     private static HolderPlan PlanCatchUp(long lengthMs, Timings timings, Instant now) =>
         new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
 
-    /// <summary>Returns the window length of every other known node that holds anything, in milliseconds.</summary>
+    /// <summary>Returns the audit window's length, in ms, for every other known node that stores replicas.</summary>
     private SortedDictionary<NodeId, long> GetWindowLengths(SwarmView view)
     {
         var slices = new SortedDictionary<NodeId, long>();
@@ -131,7 +132,7 @@ internal sealed class AuditTurnPlanner(
             QueueBatches(list, plans[holder], AuditWindows.GetRoundStartMs(holder, now.UnixMs, view.Policy.Timings));
     }
 
-    /// <summary>Returns the turns to take for one model on one holder, oldest pass first.</summary>
+    /// <summary>Returns a node's replicas of one model to audit, ordered by when they last passed an audit.</summary>
     private List<Turn> FindTurns(
         SwarmView view, Hash256 model, ModelSlicesOnNode holder, HolderPlan plan, AuditSchedule schedule,
         AuditFreshnessEvaluator freshness, Instant now)
@@ -159,8 +160,8 @@ internal sealed class AuditTurnPlanner(
         auditors.Take(count).All(id => view.Nodes.GetValueOrDefault(id) is not { AbsentSinceMs: null });
 
     /// <summary>
-    /// Queues one holder's turns in a batch per model, so that both nodes load a model's metadata only once. The batch
-    /// with the oldest pass comes first, so turns that did not fit into the last round are not left out again.
+    /// Queues one node's audits in a batch per model, so that both nodes load a model's metadata only once. The batch
+    /// longest without a passed audit comes first, so audits that did not fit into the last round are not missed again.
     /// </summary>
     private void QueueBatches(List<List<Turn>> batches, HolderPlan plan, long roundMs)
     {

@@ -5,16 +5,17 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Computes the windows in which routine reads happen, so that hard disks can sleep in between. Three windows open per
-/// audit period, at the same times on all nodes, and are numbered from the Unix epoch. A holder's id selects the one
-/// that starts its round: its first auditors take their turns and it scrubs. The other two serve the backup auditors.
+/// Computes the time windows for routine audits and scrubs, so that hard disks can spin down in between. Each audit
+/// period has three, simultaneous on all nodes and numbered from the Unix epoch. A node's audit round is three
+/// consecutive windows, starting at an offset derived from its id. In the first, the node scrubs its data and is
+/// audited by its primary auditors. Backup auditors use the other two.
 /// </summary>
 public static class AuditWindows
 {
     /// <summary>Number of windows per audit period: one for each auditor of a replica.</summary>
     internal const int PerPeriod = AuditSchedule.PerCopy;
 
-    /// <summary>Returns the latest start of a holder's round at or before a time, in Unix milliseconds.</summary>
+    /// <summary>Returns when the node's current round of three audit windows started, in Unix milliseconds.</summary>
     public static long GetRoundStartMs(NodeId holder, long unixMs, Timings timings)
     {
         var window = GetWindow(unixMs, timings);
@@ -28,7 +29,7 @@ public static class AuditWindows
     /// <summary>Returns when a window opens, in Unix milliseconds.</summary>
     internal static long GetStartMs(long window, Timings timings) => window * timings.AuditMs / PerPeriod;
 
-    /// <summary>Returns a window's place in a holder's round, 0 to 2.</summary>
+    /// <summary>Returns an audit window's index, 0 to 2, in the given node's round of three windows.</summary>
     internal static int GetPlaceInRound(NodeId holder, long window) =>
         (int)((window + PerPeriod - (long)(RendezvousHashing.ComputeNodeDigest(holder) % PerPeriod)) % PerPeriod);
 

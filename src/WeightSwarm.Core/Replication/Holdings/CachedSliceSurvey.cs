@@ -17,11 +17,11 @@ internal sealed record CachedSlice(
 {
     public (Hash256 Model, int Slice) Key => (Model, Slice);
 
-    /// <summary>Whether the slice may be evicted once one of its <see cref="Holders"/> has proved it.</summary>
+    /// <summary>Whether the slice may be evicted once another node proves that it stores a replica.</summary>
     public bool IsSpare => Need == RepairUrgency.None && !Holders.IsEmpty;
 }
 
-/// <summary>Compares the cached slices with the network view. Valid for one view at one time.</summary>
+/// <summary>Determines which cached slices the network needs as replicas. Valid for one view at one time.</summary>
 internal sealed class CachedSliceSurvey(SwarmView view, ReplicationState replication, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);

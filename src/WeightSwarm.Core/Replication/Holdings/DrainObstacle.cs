@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <param name="ReachableTarget">The highest target at which the handover would finish; 0 if there is none.</param>
 public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
 {
-    /// <summary>Lists the donated models with a slice that is below its target and that no node can take.</summary>
+    /// <summary>Lists the models in donated space with an under-replicated slice that no node can accept.</summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
     {
         var reader = new ReplicaDeletionInputsReader(view, view.Self, now);
@@ -33,8 +33,8 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     }
 
     /// <summary>
-    /// Returns the fewest replicas that any donated slice has on other online nodes, whether or not its handover is
-    /// blocked. A deadline that passed now would leave that many.
+    /// Returns the fewest replicas that any slice in this node's donated space has on other online nodes, whether or
+    /// not it can be handed over. That many would remain if the deadline for freeing the space expired now.
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {

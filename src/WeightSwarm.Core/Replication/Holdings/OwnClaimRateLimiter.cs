@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks this node's claims against the rate limit that its peers apply to each author. Peers drop the records beyond
-/// that limit and penalise their author, which a fast node with thousands of small models to fetch would reach.
+/// Tracks this node's fetch announcements (claims) against the rate limit that peers apply to each author. Peers drop
+/// excess records and penalise their author. A fast node fetching thousands of small models would exceed the limit.
 /// </summary>
 internal sealed class OwnClaimRateLimiter
 {
@@ -16,7 +16,7 @@ internal sealed class OwnClaimRateLimiter
 
     public void OnPublished(Timings timings, Instant now) => _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
 
-    /// <summary>Whether the largest batch of claims that one planner pass may make is within the limit.</summary>
+    /// <summary>Whether the rate limit allows the most fetch announcements that one planner pass can make.</summary>
     public bool AllowsBatch(Timings timings, Instant now) =>
         _claims.Has(GetRate(timings), FetchAnnouncementBudget.MaxClaims, now.MonotonicMs);
 

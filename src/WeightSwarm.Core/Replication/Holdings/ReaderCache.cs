@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks the slices that were fetched only for a reader of the endpoint, and which of them are being read. A slice is
-/// <i>marked</i> before its fetch starts, and the mark is saved. A marked slice is cached whenever it is on disk; any
-/// other is a holding, so losing a mark never puts data at risk.
+/// Tracks the model slices fetched only to serve clients (readers) of the HTTP endpoint, and which are being read. A
+/// slice is persistently <i>marked</i> as cache data before its fetch starts. Unmarked slices on disk are treated as
+/// replicas, so losing a mark never puts data at risk.
 /// </summary>
 internal sealed class ReaderCache(CoreOutputCollector outbox)
 {
@@ -17,14 +17,14 @@ internal sealed class ReaderCache(CoreOutputCollector outbox)
     private long _sequence;
     private Hash256? _lastReadModel;
 
-    /// <summary>The marked slices that are complete and available on disk, without empty sets.</summary>
+    /// <summary>The cached slices that are complete and available on disk, by model. No set is empty.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Stored { get; private set; } =
         ImmutableSortedDictionary<Hash256, SliceSet>.Empty;
 
-    /// <summary>The evicted slices that the host has yet to delete, with their sizes in bytes.</summary>
+    /// <summary>The evicted slices that are not yet deleted from disk, with their sizes in bytes.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), long> Erasing { get; } = [];
 
-    /// <summary>Whether no slice is cached, on its way into the cache or on its way out.</summary>
+    /// <summary>Whether no slice is cached, being fetched into the cache or being evicted.</summary>
     public bool IsEmpty => _marks.Count == 0 && Erasing.Count == 0;
 
     public SliceSet GetStored(Hash256 model) => Stored.GetValueOrDefault(model, SliceSet.Empty);
@@ -79,7 +79,7 @@ internal sealed class ReaderCache(CoreOutputCollector outbox)
         return SliceSet.Create(slices.Slices.Where(slice => !marks.ContainsKey(slice)));
     }
 
-    /// <summary>Records that slices are damaged or out of reach. They are cached again if they come back.</summary>
+    /// <summary>Records that slices are damaged or inaccessible. They rejoin the cache if they are restored.</summary>
     public void OnUnavailable(Hash256 model, SliceSet slices)
     {
         if (Stored.TryGetValue(model, out var stored)) SetStored(model, stored.Slices.Except(slices.Slices));

@@ -7,16 +7,16 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The bytes in the reader cache, by whether they can make room for other slices.</summary>
-/// <param name="SpareBytes">Bytes that can be evicted now, provided that another holder proves them.</param>
+/// <summary>The size of the HTTP endpoint's slice cache, broken down by whether the data can be evicted.</summary>
+/// <param name="SpareBytes">Bytes that can be evicted now, if another node proves that it stores them.</param>
 /// <param name="BusyBytes">Bytes that other readers are using, or that are still being fetched for them.</param>
-/// <param name="KeptBytes">Bytes that the network needs, or that no other node can prove.</param>
+/// <param name="KeptBytes">Bytes that the network needs, or that no other node can prove it stores.</param>
 public readonly record struct CacheRoom(long SpareBytes, long BusyBytes, long KeptBytes);
 
 /// <summary>
-/// Decides when slices leave the <see cref="ReaderCache"/>. A slice that the network needs is promoted to a holding.
-/// The others are evicted when a fetch or the owner needs their space, in rounds: each slice of a round is deleted
-/// only after another holder has proved it. See docs/internals/releases.md.
+/// Decides when slices leave the <see cref="ReaderCache"/>. A slice that the network needs is promoted to a replica.
+/// The others are evicted in batches (rounds) when a fetch or the owner needs their space, each only after another node
+/// has proved that it stores the slice. See docs/internals/releases.md.
 /// </summary>
 internal sealed class ReaderCacheManager(
     CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)
@@ -39,8 +39,8 @@ internal sealed class ReaderCacheManager(
     private bool IsRoundRunning => _challenges.Count > 0 || Cache.Erasing.Count > 0;
 
     /// <summary>
-    /// Promotes the slices that the network needs, and offers the space of the spare ones to the planner. Call it
-    /// before every planner pass. Nothing is promoted unless <paramref name="knowsNetwork"/> is set.
+    /// Promotes the cached slices that the network needs to replicas, if <paramref name="knowsNetwork"/> is set, and
+    /// reports the evictable space to the planner. Call it before every planner pass.
     /// </summary>
     public void Review(SwarmView view, bool knowsNetwork, Instant now)
     {
@@ -57,7 +57,7 @@ internal sealed class ReaderCacheManager(
             .Sum(slice => slice.Bytes);
     }
 
-    /// <summary>Measures the cache, apart from the slices that <paramref name="read"/> itself needs.</summary>
+    /// <summary>Returns the cache's space usage, excluding the slices that <paramref name="read"/> needs.</summary>
     public CacheRoom GetRoom(SwarmView view, SliceRead read, Instant now)
     {
         var (spare, busy, kept) = (Cache.Erasing.Values.Sum(), 0L, 0L);
@@ -71,7 +71,7 @@ internal sealed class ReaderCacheManager(
         return new CacheRoom(spare, busy, kept);
     }
 
-    /// <summary>Ends a fetch, unless it failed for lack of space that the cache can provide.</summary>
+    /// <summary>Ends a failed fetch, or queues a retry if cache eviction may free the space that it lacked.</summary>
     public void OnFetchFailed(Hash256 model, int slice, SwarmView? view, Timings timings, Instant now)
     {
         var (space, bytes) = (replication.Space, GetBytes(view, model, slice));
@@ -84,14 +84,14 @@ internal sealed class ReaderCacheManager(
         StartRound(view, now);
     }
 
-    /// <summary>Sets the owner's requests to free space. The cache is emptied before any holding is released.</summary>
+    /// <summary>Sets the owner's requests to free space. The cache is emptied before any replica is deleted.</summary>
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands, SwarmView? view, Instant now)
     {
         _demands = demands;
         if (view is not null) StartRound(view, now);
     }
 
-    /// <summary>Starts a round for a download, unless one is running or the cache cannot free enough.</summary>
+    /// <summary>Starts a cache eviction for a download, unless one is running or it cannot free enough.</summary>
     public void OnEvictionRequested(CoreInput.EvictionRequested request, SwarmView? view, Instant now)
     {
         if (view is null || IsRoundRunning) return;
@@ -102,7 +102,7 @@ internal sealed class ReaderCacheManager(
             Challenge(slice, view.Policy.Timings);
     }
 
-    /// <summary>Evicts a slice if this is a valid proof for the current round. Ignores other challenges.</summary>
+    /// <summary>Evicts a slice once another node proves that it stores it. Ignores unrelated challenges.</summary>
     public void OnProofReceived(CoreInput.ProofEnded proof, SwarmView? view, Instant now)
     {
         var key = (proof.Model, proof.Slice);
@@ -208,7 +208,7 @@ internal sealed class ReaderCacheManager(
         }
     }
 
-    /// <summary>Lists the slices that have space reserved and are being fetched only for readers.</summary>
+    /// <summary>Lists the slices that are being fetched into the cache and have disk space reserved.</summary>
     private IEnumerable<(Hash256 Model, int Slice)> ListFetching() =>
         from reserved in replication.Space.Reserved ?? ImmutableSortedDictionary<Hash256, SliceSet>.Empty
         from slice in reserved.Value.Slices

@@ -20,7 +20,7 @@ internal sealed record ReplicaDeletionInputs
     public required ImmutableArray<OtherSliceHolder> Holders { get; init; }
     /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
-    /// <summary>Whether the slice belongs to a fragment of a copy that this node is not going to complete.</summary>
+    /// <summary>Whether this node stores only part of the model and is not going to fetch the rest.</summary>
     public bool IsFragment { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;
@@ -29,7 +29,7 @@ internal sealed record ReplicaDeletionInputs
     /// other replicas.
     /// </summary>
     public bool DeadlinePassed { get; init; }
-    /// <summary>The replicas that must remain when making room; null to require the target.</summary>
+    /// <summary>Replicas that must remain when freeing space for another model; null to require the target.</summary>
     public int? CopiesToLeave { get; init; }
     /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
@@ -41,7 +41,7 @@ internal sealed record ReplicaDeletionInputs
 
     /// <summary>
     /// Returns the number of replicas that must exist elsewhere before this one is deleted: the target, plus a safety
-    /// margin when trimming surplus replicas other than fragments.
+    /// margin when deleting a surplus replica, unless <see cref="IsFragment"/> is set.
     /// </summary>
     public int GetRequiredReplicas(SliceDeletionReason reason) =>
         reason == SliceDeletionReason.MakeRoom ? CopiesToLeave ?? Target

@@ -33,8 +33,8 @@ internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, I
     }
 
     /// <summary>
-    /// Whether this node's replica is the one to trim: enough holders that precede it in the <see cref="HolderOrder"/>
-    /// have the slice. If any holder could trim any surplus slice, none would be left with a whole copy.
+    /// Whether this node's replica is surplus: enough nodes ranked above it in the <see cref="HolderOrder"/> store the
+    /// slice. Without that ranking, nodes would delete different surplus slices and none would keep a complete copy.
     /// </summary>
     public bool IsSurplus(ModelReplicationSnapshot model, ReplicaDeletionInputs facts)
     {

@@ -19,8 +19,8 @@ internal readonly record struct ReplicaDeletionConditions(
 
 /// <summary>
 /// The status of one deletion of a local replica, for display. <c>DueInMs</c> is the time until the current phase may
-/// end, and <c>StatusSummaryPrinter</c> says what the deletion is waiting for. <c>Copies</c> is the number of known
-/// replicas on other nodes, and <c>Needed</c> the number required.
+/// end, and <c>StatusText</c> says what the deletion is waiting for. <c>Copies</c> is the number of known replicas on
+/// other nodes, and <c>Needed</c> the number required.
 /// </summary>
 public sealed record ReplicaDeletionStatus(
     Hash256 Model, int Slice, SliceDeletionReason Reason, ReplicaDeletionPhase Phase, long DueInMs, int Copies,

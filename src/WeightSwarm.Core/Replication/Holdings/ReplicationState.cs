@@ -74,13 +74,13 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     public ModelDeclineRuleSet Declines { get; set; } = ModelDeclineRuleSet.None;
 
-    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
 
-    /// <summary>The slices that get the space which this node has just freed for them; null if none.</summary>
+    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
 
-    /// <summary>The slices that are stored only for readers. They are not among the <see cref="HeldSlices"/>.</summary>
+    /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
     public ReaderCache Cache { get; } = new(outbox);
 
     /// <summary>The bytes of cached slices that can be evicted for the planner's fetches.</summary>
@@ -121,7 +121,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         foreach (var model in models) Promote(model);
     }
 
-    /// <summary>Turns slices of a model (null: all) that are cached, or on their way there, into holdings.</summary>
+    /// <summary>Converts a model's cached slices (null for all), even those still downloading, to replicas.</summary>
     public void Promote(Hash256 model, IEnumerable<int>? slices = null)
     {
         var stored = slices is null ? Cache.Unmark(model) : Cache.Unmark(model, slices);
@@ -261,7 +261,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
     }
 
-    /// <summary>Ends a fetch. The retry waits for a regular pass, so that a lasting fault causes no loop.</summary>
+    /// <summary>Ends a failed fetch. The retry waits for a regular planner pass, to avoid a tight loop.</summary>
     public void OnFetchFailed(Hash256 model, int slice, Timings timings, Instant now)
     {
         AdvanceMeter(timings, now);

@@ -5,30 +5,30 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A slice that this node holds and could release to make room.</summary>
+/// <summary>A local replica of a model slice that could be deleted to free space for another model.</summary>
 /// <param name="Model">The slice's model.</param>
 /// <param name="Slice">The slice's index.</param>
 /// <param name="Bytes">The slice's size.</param>
 /// <param name="Others">The independent replicas on other nodes that are not being released.</param>
-/// <param name="Floor">The fewest replicas that making room may leave.</param>
+/// <param name="Floor">The minimum number of replicas that must remain after the deletion.</param>
 internal sealed record SpareSlice(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
 
-/// <summary>The slices of one model that this node will fetch, and the slices that it releases to fit them.</summary>
+/// <summary>The slices of one model to fetch, and the local replicas to delete to free space for them.</summary>
 internal sealed record RoomExchange(ImmutableArray<SpaceShortage> Fetches, ImmutableArray<SpareSlice> Releases)
 {
-    /// <summary>The most slices that one exchange fetches, and the most that it releases.</summary>
+    /// <summary>Maximum number of slices to fetch in one swap, and also of replicas to delete.</summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
 
     /// <summary>
-    /// Returns the fewest replicas that making room may leave: half of the target, rounded up, and at least three. A
-    /// curator's key may be stolen, so a target below the network's does not lower it.
+    /// Returns how many replicas must remain when one is deleted for another model: half the target, rounded up, and at
+    /// least three. Uses the network's default target if higher, since a stolen curator key could lower the model's.
     /// </summary>
     public static int GetFloor(ModelReplicationSnapshot model, Policy policy) =>
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
-    /// Lists the slices that are above their floor, best-replicated first. Among equals, the model of which this node
-    /// holds the least goes first, from its end, so that few whole copies are broken.
+    /// Lists local slices with at least <see cref="GetFloor"/> replicas elsewhere, best-replicated first. Ties go to
+    /// the model with the fewest local bytes, last slice first, so that few complete copies are broken up.
     /// </summary>
     public static List<SpareSlice> ListSpare(
         SwarmView view, ReplicationState replication, ReplicaDeletionInputsReader reader)
@@ -54,11 +54,11 @@ internal sealed record RoomExchange(ImmutableArray<SpaceShortage> Fetches, Immut
     }
 
     /// <summary>
-    /// Pairs as many of one model's <paramref name="wanted"/> slices as possible with releases, and releases no slice
-    /// without which they would still fit. Returns null if not even the first one can be made to fit.
+    /// Selects as many of one model's <paramref name="wanted"/> slices as can fit, and a minimal set of local replicas
+    /// to delete for them. Returns null if not even the first slice can fit, or if nothing needs deleting.
     /// </summary>
     /// <param name="wanted">The slices to fetch, in order.</param>
-    /// <param name="copies">The replicas that those slices have, or are about to have without this node.</param>
+    /// <param name="copies">Replica count of those slices, including replicas other nodes are about to add.</param>
     /// <param name="spare">The result of <see cref="ListSpare"/>.</param>
     /// <param name="freeBytes">The space that is already free.</param>
     public static RoomExchange? Create(

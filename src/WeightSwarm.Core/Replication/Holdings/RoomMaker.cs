@@ -10,9 +10,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Makes room in a full network for a model that has too few replicas. It works in rounds of one
-/// <see cref="RoomExchange"/>: holders prove the slices to fetch, the spare slices go through the release rule, and the
-/// planner then fetches into the freed space. See docs/internals/releases.md.
+/// Frees space for an under-replicated model when all nodes are full. Each round performs one swap
+/// (<see cref="RoomExchange"/>): other nodes prove that they store the slices to fetch, this node safely deletes
+/// better-replicated slices, and the planner fetches into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class RoomMaker(
     NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
@@ -28,24 +28,24 @@ internal sealed class RoomMaker(
         public RoomExchange Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
         public Instant Started { get; } = started;
-        /// <summary>The replicas that the slices to fetch have, or are about to have without this node.</summary>
+        /// <summary>Replica count of the slices to fetch, including those that other nodes are about to add.</summary>
         public int Copies { get; set; } = copies;
         /// <summary>The nonces of the challenges that no holder has answered with a proof yet.</summary>
         public List<Nonce> Unproven { get; } = [];
         public bool HasReleased { get; set; }
     }
 
-    /// <summary>Whether a round is running or about to start.</summary>
+    /// <summary>Whether a swap of local replicas for under-replicated slices is running or about to start.</summary>
     public bool IsActive => _round is not null || _startMs is not null;
 
-    /// <summary>The model in whose favour this node is releasing slices; null between rounds.</summary>
+    /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
     public Hash256? Beneficiary => _round?.Model;
 
     /// <summary>Returns the slices to release now, each with the number of replicas that must remain.</summary>
     public IEnumerable<(SpareSlice Slice, int CopiesToLeave)> GetReleases() => _round is { Unproven.Count: 0 } round
         ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
 
-    /// <summary>Starts, re-evaluates or ends a round. Call it after every planner pass.</summary>
+    /// <summary>Starts, re-evaluates or ends a swap of replicas. Call it after every planner pass.</summary>
     /// <param name="view">The view of that pass.</param>
     /// <param name="isAllowed">Whether this node may release slices, and its owner wants no space back.</param>
     /// <param name="now">The time of that pass.</param>
@@ -61,7 +61,7 @@ internal sealed class RoomMaker(
         else if (now.MonotonicMs >= _startMs) Start(view, shortages, now);
     }
 
-    /// <summary>Records the outcome of a challenge. Ignores those that the current round did not send.</summary>
+    /// <summary>Records whether a node proved that it stores a slice to fetch. Ignores unrelated challenges.</summary>
     public void OnProofReceived(CoreInput.ProofEnded proof, Timings timings, Instant now)
     {
         if (_round is not { } round || !round.Unproven.Contains(proof.Nonce)) return;
@@ -69,7 +69,7 @@ internal sealed class RoomMaker(
         else End(round, retryInMs: timings.IntentTtlMs, now);
     }
 
-    /// <summary>Reserves the space of a slice that was just released for the slices that the round is for.</summary>
+    /// <summary>Reserves the space freed by a deleted replica for the under-replicated slices to fetch.</summary>
     public void OnReleased()
     {
         if (_round is not { } round) return;
@@ -141,9 +141,9 @@ internal sealed class RoomMaker(
     }
 
     /// <summary>
-    /// Adds to a model's <paramref name="copies"/> one for each node that began to make room for it before this one
-    /// did. Otherwise they would all release at once, and could leave other models with fewer replicas than it has.
-    /// Returns null if those nodes are enough to reach its target.
+    /// Returns <paramref name="copies"/> plus the number of nodes that started freeing space for the model before this
+    /// node; null if that meets the model's target. Without this, all nodes would delete replicas at once, and other
+    /// models could end up with fewer replicas than this one.
     /// </summary>
     private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {

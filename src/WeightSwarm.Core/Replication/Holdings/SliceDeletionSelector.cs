@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed record SliceDeletionCandidate(
     SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
 {
-    /// <summary>The replicas that must remain when making room; null for other reasons.</summary>
+    /// <summary>Replicas that must remain when freeing space for another model; otherwise null.</summary>
     public int? CopiesToLeave { get; init; }
 
     /// <summary>Whether the owner or a volume needs the space, rather than the network.</summary>
@@ -114,7 +114,7 @@ internal sealed class SliceDeletionSelector(
         }
     }
 
-    /// <summary>Returns the bytes of a demand that evictions from the reader cache will meet.</summary>
+    /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
     private long GetCachedBytes(FreeUpSpaceRequest demand, ReplicaDeletionInputsReader reader)
     {
         var (cache, bytes) = (replication.Cache, 0L);
@@ -152,7 +152,7 @@ internal sealed class SliceDeletionSelector(
             }
     }
 
-    /// <summary>Rules out most models without examining their slices: trimming needs enough other holders.</summary>
+    /// <summary>Quick check that enough other nodes store a model for any local slice to be surplus.</summary>
     private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
         && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);

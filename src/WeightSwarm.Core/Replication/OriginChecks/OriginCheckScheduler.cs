@@ -21,12 +21,12 @@ public sealed class OriginCheckScheduler
 {
     private readonly SortedDictionary<Hash256, Watch> _watches = [];
 
-    /// <summary>The schedule of one held model, and what is too slow to derive from its entry at every call.</summary>
+    /// <summary>When to check one stored model's download URL, with cached values that are slow to compute.</summary>
     private sealed class Watch(Hash256 score)
     {
         /// <summary>This node's rank among the model's holders; see <see cref="DownloadOriginVerdict"/>.</summary>
         public Hash256 Score => score;
-        /// <summary>Whether the model has an origin, with the entry and policy from which that was derived.</summary>
+        /// <summary>Whether the model has a download URL, cached for this catalogue entry and policy.</summary>
         public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
         /// <summary>The earliest time (monotonic) of the next check; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
@@ -84,7 +84,7 @@ public sealed class OriginCheckScheduler
         foreach (var id in _watches.Keys.Except(held).ToList()) _watches.Remove(id);
     }
 
-    /// <summary>Returns a held model's schedule; null, after resetting it, if this node does not check it.</summary>
+    /// <summary>Returns a model's URL check schedule, or resets it and returns null if no check is needed.</summary>
     private Watch? FindWatch(SwarmView view, ModelReplicationSnapshot model)
     {
         var (entry, watchers) = (model.Entry, model.Origin.Watchers);

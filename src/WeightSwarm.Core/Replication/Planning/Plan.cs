@@ -14,7 +14,7 @@ public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<Replicat
     /// <summary>The monotonic time at which this node may next fetch a slice to complete a copy, or null.</summary>
     public long? ConsolidationDueMs { get; init; }
 
-    /// <summary>The deficits for which no node has space; empty unless the network makes room.</summary>
+    /// <summary>Under-replicated slices that fit on no node; empty unless the policy allows replica swaps.</summary>
     internal ImmutableArray<SpaceShortage> Shortages { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>

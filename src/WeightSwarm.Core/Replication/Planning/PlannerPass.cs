@@ -111,7 +111,7 @@ internal sealed class PlannerPass
             new PartialCopy(model, slice, _candidates.OwnScore, ModelShare.GetBytes(model.Entry, missing)));
     }
 
-    /// <summary>Whether this node trusts its view enough to challenge claims, or to give way to them.</summary>
+    /// <summary>Whether the network view is reliable enough to check or yield to peers' announced fetches.</summary>
     private bool TrustsView =>
         !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalNodeHealthScore.DegradedScore;
 
@@ -176,7 +176,7 @@ internal sealed class PlannerPass
         return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
     }
 
-    /// <summary>Returns why this node cannot fetch a slice, even as a replica that would not count; or null.</summary>
+    /// <summary>Returns why this node cannot fetch a slice, ignoring space and failure domains; or null.</summary>
     private string? FindOwnObstacle(Entry model, SliceReplicaTally count)
     {
         // An origin is not a replica, but it is a valid source because all data is verified.

@@ -33,7 +33,7 @@ public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
     ModelLossRisk Risk)
 {
-    /// <summary>Number of counted copies that one node holds completely; at most <see cref="Counted"/>.</summary>
+    /// <summary>Number of nodes with a complete, counted copy of the model; at most <see cref="Counted"/>.</summary>
     public int Whole { get; init; }
 }
 

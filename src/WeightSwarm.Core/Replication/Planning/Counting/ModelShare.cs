@@ -13,10 +13,10 @@ internal readonly record struct ModelShare(int Slices, long Bytes, int ClaimedPe
 {
     private static readonly ModelShare _none = new(0, 0, 0, long.MaxValue);
 
-    /// <summary>When this node first saw the oldest of the claims, in monotonic milliseconds; null if none.</summary>
+    /// <summary>When the node's oldest announced fetch of the model was first seen (monotonic ms), or null.</summary>
     public long? StartedMs { get; init; }
 
-    /// <summary>Returns the share of every known node that holds or claims some of a model, by node index.</summary>
+    /// <summary>Returns how much of a model each known node stores or is fetching, by node index.</summary>
     public static SortedList<int, ModelShare> Collect(PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
         var shares = new SortedList<int, ModelShare>();
@@ -48,7 +48,7 @@ internal readonly record struct ModelShare(int Slices, long Bytes, int ClaimedPe
         return shares;
     }
 
-    /// <summary>Whether bytes may fit on a node, whose published free space is rounded down by up to a third.</summary>
+    /// <summary>Whether data may fit on a node, given that published free space is up to a third too low.</summary>
     public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;
 
     /// <summary>Returns the size on disk of some slices of a model, ignoring numbers beyond its last slice.</summary>

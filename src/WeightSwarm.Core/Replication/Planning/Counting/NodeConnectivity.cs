@@ -4,13 +4,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>The ways to connect to a node, or, as a union, to any node of a set.</summary>
+/// <summary>The ways to connect to a node. For a set of nodes, the union of their flags.</summary>
 [Flags]
 public enum ConnectionPaths
 {
-    /// <summary>No way; the value of an empty set of nodes.</summary>
+    /// <summary>No connection is possible, as for an empty set of nodes.</summary>
     None = 0,
-    /// <summary>The node can dial a dialable node, as every node can.</summary>
+    /// <summary>The node can open outbound connections. Set for every known node.</summary>
     Outgoing = 1,
     /// <summary>Any node can dial the node.</summary>
     Dialable = 2,
@@ -18,9 +18,9 @@ public enum ConnectionPaths
     IPv6 = 4,
     /// <summary>The node uses relays, and a relay is online.</summary>
     Relayed = 8,
-    /// <summary>The node is the view's own.</summary>
+    /// <summary>The node is the local node.</summary>
     Self = 16,
-    /// <summary>The node has a stream to the view's own.</summary>
+    /// <summary>The node has an open stream to the local node.</summary>
     Peer = 32,
 }
 
@@ -46,7 +46,7 @@ public sealed class NodeConnectivity
         HasRelay = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
     }
 
-    /// <summary>Whether some online member relays.</summary>
+    /// <summary>Whether any online member acts as a relay.</summary>
     public bool HasRelay { get; }
 
     /// <summary>Whether this node has a stream to any other.</summary>

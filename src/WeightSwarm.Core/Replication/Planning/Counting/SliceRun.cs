@@ -5,14 +5,14 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Consecutive slices of a model that have the same size and the same replicas. Counting one of them counts all, and a
-/// model that has only whole copies has few runs, however large it is.
+/// Consecutive slices of a model that have the same size and are on the same nodes, so their replicas need counting
+/// only once. A model stored only as complete copies has few such runs, however large it is.
 /// </summary>
 /// <param name="First">The first slice.</param>
 /// <param name="Count">The number of slices, at least 1.</param>
 public readonly record struct SliceRun(int First, int Count)
 {
-    /// <summary>Divides a model's slices into runs, in order. While it is being fetched, each slice is a run.</summary>
+    /// <summary>Splits a model into ordered runs; one per slice while any node is fetching the model.</summary>
     public static IEnumerable<SliceRun> Split(ModelReplicationSnapshot model, SwarmView view)
     {
         for (int first = 0, end = 1; first < model.Entry.Slices; first = end++)

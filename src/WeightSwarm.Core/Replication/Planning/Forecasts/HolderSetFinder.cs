@@ -10,15 +10,15 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 public readonly record struct HolderSet(int Copies, int FirstSlice);
 
 /// <summary>
-/// Finds the ways in which a model can be lost: its minimal cut sets. A model is lost with any one slice, and slices on
-/// the same nodes are lost together. A model with only whole copies has one such set, however large it is. An instance
-/// is valid for one view at one time, and is not thread-safe.
+/// Finds a model's minimal cut sets: the sets of nodes whose joint failure would lose a slice, and thus the model. If
+/// every node that stores the model has all of it, there is one such set, whatever the model's size. An instance is
+/// valid for one view at one time, and is not thread-safe.
 /// </summary>
 public sealed class HolderSetFinder(SwarmView view, Instant now)
 {
     private readonly PlannerNodeTable _nodes = new(view, now);
 
-    /// <summary>Returns the holder sets of a model's slices that contain no other one, smallest first.</summary>
+    /// <summary>Returns the minimal sets of nodes whose joint failure would lose the model, smallest first.</summary>
     public IReadOnlyList<HolderSet> Find(ModelReplicationSnapshot model)
     {
         var counter = new ModelReplicaCounter(_nodes, model);

@@ -22,7 +22,7 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// </summary>
 public static class RendezvousHashing
 {
-    /// <summary>Number of consecutive model slices for which a node's claims carry the same score.</summary>
+    /// <summary>Number of consecutive model slices (a group) for which a node has the same rendezvous score.</summary>
     public const int SlicesPerGroup = 8;
 
     /// <summary>Number of slices in a group, for models larger than <see cref="LargeModelBytes"/>.</summary>

@@ -5,21 +5,21 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Plans the fetches that do not wait for a turn: the slices of pinned models, and those for which this node has made
-/// room. They get free space before any other deficit. An instance serves one planner pass.
+/// Plans the fetches that start regardless of this node's rank: slices of pinned models, and slices for which it has
+/// deleted other replicas. They get free space before any repair. An instance serves one planner pass.
 /// </summary>
 internal sealed class CommittedFetchScheduler(LocalPlannerInput own, FetchAnnouncementBudget budget, Timings timings)
 {
     private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
 
-    /// <summary>The bytes that the committed slices still need, and that other fetches must leave free.</summary>
+    /// <summary>Bytes reserved for the slices added to this scheduler, which other fetches must leave free.</summary>
     public long ReservedBytes { get; private set; }
 
-    /// <summary>Adds a committed slice that this node neither holds nor fetches.</summary>
+    /// <summary>Adds a slice that this node must store, but neither has nor is fetching.</summary>
     /// <param name="model">The slice's model.</param>
     /// <param name="slice">The slice's index.</param>
     /// <param name="urgency">The urgency of the slice's deficit, if it has one.</param>
-    /// <param name="score">The score that a claim on the slice would carry.</param>
+    /// <param name="score">The rendezvous score that this node would announce when fetching the slice.</param>
     /// <param name="obstacle">Why this node cannot fetch the slice, free space aside; null if it can.</param>
     public void Add(Entry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
     {
@@ -33,7 +33,7 @@ internal sealed class CommittedFetchScheduler(LocalPlannerInput own, FetchAnnoun
         _missing.Add((step, own.Pinned.Contains(model.ModelId)));
     }
 
-    /// <summary>Returns one step per added slice. Call it after all running fetches are in the budget.</summary>
+    /// <summary>Returns a plan step per added slice. Add all running fetches to the fetch budget first.</summary>
     public List<ReplicationPlanStep> Decide()
     {
         var freeBytes = own.FreeBytes;

@@ -6,34 +6,34 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>A model that needs no repair, of which this node holds a part and could fetch another slice.</summary>
+/// <summary>A sufficiently replicated model that this node stores only in part and could fetch more of.</summary>
 /// <param name="Model">The model.</param>
 /// <param name="Slice">The next slice to fetch.</param>
-/// <param name="Score">The score that a claim on that slice would carry.</param>
+/// <param name="Score">The rendezvous score that this node would announce when fetching the slice.</param>
 /// <param name="MissingBytes">Size of all the slices that this node lacks.</param>
 internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ulong Score, long MissingBytes);
 
 /// <summary>
-/// Completes this node's partial copies, if it is one of their keepers (<see cref="HolderOrder"/>). It only fetches;
-/// the fragments on other nodes then become surplus, and the release rule removes them. It takes one slice at a time,
-/// while the node has nothing else to fetch, and at most <see cref="BytesPerStep"/> per U3 step (an hour).
+/// Fetches the rest of a partly stored model if <see cref="HolderOrder"/> selects this node to store all of it. Partial
+/// copies on other nodes then become surplus, and those nodes delete them. Fetches one slice at a time, only while
+/// there is nothing else to fetch, and at most <see cref="BytesPerStep"/> per lowest-urgency delay step (an hour).
 /// </summary>
 internal sealed class CopyConsolidator
 {
-    /// <summary>The traffic budget per U3 step, in bytes. Unused budget does not accumulate.</summary>
+    /// <summary>Download budget in bytes per lowest-urgency delay step (an hour). It does not accumulate.</summary>
     public const long BytesPerStep = 1L << 30;
 
     private (Hash256 Model, int Slice)? _current;
     private long? _nextMs;
 
-    /// <summary>The monotonic time at which the last pass's waiting copy may continue; null if none waits.</summary>
+    /// <summary>When (monotonic) the next slice of a partial copy may be fetched; null if none is waiting.</summary>
     public long? DueMs { get; private set; }
 
     /// <summary>Whether this node is fetching a slice in order to complete its copy, rather than as a repair.</summary>
     public bool IsFetching(Hash256 model, int slice) => _current == (model, slice);
 
     /// <summary>
-    /// Returns the step that fetches the next slice of the copy that is closest to whole, or null.
+    /// Returns the plan step that fetches the next slice of the most nearly complete partial copy, or null.
     /// <paramref name="spareBytes"/> is the free space that no repair needs; 0 while this node is busy with repairs.
     /// </summary>
     public ReplicationPlanStep? Decide(

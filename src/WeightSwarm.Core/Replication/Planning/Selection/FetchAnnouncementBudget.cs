@@ -15,8 +15,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed class FetchAnnouncementBudget
 {
     /// <summary>
-    /// The most fetches that throughput can justify, and as many again for last replicas. Each may be a torrent with
-    /// its own peers.
+    /// Upper bound on the concurrent fetches allowed by high throughput, since each may be a torrent with its own
+    /// peers. Repairs of a last replica have a separate allowance of the same size.
     /// </summary>
     public const int MaxClaims = 32;
 

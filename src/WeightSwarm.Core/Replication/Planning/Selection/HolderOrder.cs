@@ -8,10 +8,10 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Orders the holders of a model by how much their copies are worth keeping. <para> The first are the keepers: up to N
-/// holders in distinct failure domains that have the whole model or room for the rest, largest share first. Only
-/// keepers fetch slices to complete a copy, and only holders behind N others trim. Fetching moves a holder forward and
-/// trimming moves it back, so neither undoes the other. </para>
+/// Ranks the nodes that store a model, to decide which complete their copy and which delete surplus slices. With a
+/// replica target of N, up to N "keepers" rank first: nodes in distinct failure domains that have the complete model or
+/// space for the rest, most slices first. Only keepers complete their copy, and only nodes ranked below N others delete
+/// surplus slices. Fetching raises a node's rank and deleting lowers it, so neither undoes the other.
 /// </summary>
 internal sealed class HolderOrder
 {
@@ -59,7 +59,7 @@ internal sealed class HolderOrder
     /// <summary>Whether a node holds only a part of the model, and is not going to complete it.</summary>
     public bool IsFragment(NodeId node) => _order.Contains(node) && !IsKeeper(node) && !_whole.Contains(node);
 
-    /// <summary>Returns a node's place, from 0. Nodes whose replicas do not count share the last place.</summary>
+    /// <summary>Returns a node's zero-based rank. Nodes whose replicas do not count share the last rank.</summary>
     public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
 
     private static IEnumerable<Holder> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)

@@ -39,9 +39,9 @@ internal sealed record LocalPlannerInput
     /// <summary>Whether transfers are paused, so that the node accepts no new model slices.</summary>
     public bool IsPaused { get; init; }
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
-    /// <summary>The models of which the owner wants a whole copy on this node.</summary>
+    /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; init; } = [];
-    /// <summary>The slices that get the space which this node has just freed for them; null if none.</summary>
+    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; init; }
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
@@ -59,7 +59,7 @@ internal sealed record LocalPlannerInput
         : Health >= LocalNodeHealthScore.DegradedScore
             ? "this machine is busy or its network is slow: copying is paused" : null;
 
-    /// <summary>Returns the slices of a model that this node fetches without waiting for its turn.</summary>
+    /// <summary>Returns a model's slices to fetch without delay: all if pinned, else those given freed space.</summary>
     public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
         : RoomMadeFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

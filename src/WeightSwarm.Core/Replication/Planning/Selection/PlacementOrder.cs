@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The order in which nodes take the slices of one model. A model is lost with any one of its slices, so the order puts
-/// each copy on as few nodes as possible. Nodes are sorted by tier, then by the number of slices that they hold, then
-/// by rendezvous score. Valid for one planner pass.
+/// Ranks the nodes that could fetch one model's slices. Losing any slice loses the model, so each copy is placed on as
+/// few nodes as possible. Nodes already fetching the model rank first, then those with space to complete it. Ties go to
+/// the node with more of its slices, then by rendezvous score. Valid for one planner pass.
 /// </summary>
 internal sealed class PlacementOrder
 {
@@ -30,12 +30,12 @@ internal sealed class PlacementOrder
     /// <summary>The digest from which every node's score for the model is computed.</summary>
     public ulong Digest { get; }
 
-    /// <summary>The nodes that hold or claim some of the model, by node index.</summary>
+    /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
     public SortedList<int, ModelShare> Shares { get; }
 
     /// <summary>
-    /// Returns the digest of a model's order. It is that of the first group of slices, so daemons that place each group
-    /// separately agree on the scores for a model with only one group.
+    /// Returns the rendezvous hash digest used to rank nodes for a model. It equals the first slice group's digest, so
+    /// daemons that place each group separately compute the same scores for a model with only one group.
     /// </summary>
     public static ulong ComputeDigest(Hash256 salt, Entry model) =>
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
@@ -43,7 +43,7 @@ internal sealed class PlacementOrder
     /// <summary>Whether a sort key is that of a node that is fetching the model or has room for all of it.</summary>
     public static bool IsFitting(ulong key) => (Tier)(key >> TierShift) <= Tier.FitsWhole;
 
-    /// <summary>Whether a node has recently made progress on the model.</summary>
+    /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
         Shares.TryGetValue(node, out var share) && share.IdleMs <= _nodes.Timings.U2.ClaimTtlMs;
 
@@ -54,8 +54,8 @@ internal sealed class PlacementOrder
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
 
     /// <summary>
-    /// Returns a node's sort key for the allocation of scarce space, on which nodes must agree before they have seen
-    /// each other's claims. Claims therefore count only if they may lead to a whole copy.
+    /// Returns a node's sort key for allocating scarce space. Nodes must agree on it before seeing each other's fetch
+    /// announcements, so a running fetch raises a node's rank only if the complete model may fit on that node.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
         node, IsWorking(node) && ModelShare.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));

@@ -14,13 +14,13 @@ internal sealed record ReplicaDeficit
     public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
-    /// <summary>The score that this node's claim would carry; lower is better.</summary>
+    /// <summary>The rendezvous score that this node would announce when fetching the slice; lower is better.</summary>
     public required ulong Score { get; init; }
-    /// <summary>This node's score for the model, and the slice's place in this node's run through it.</summary>
+    /// <summary>This node's rendezvous score for the model, and the slice's position in its fetch order.</summary>
     public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
     public WorkersAhead Workers { get; init; }
-    /// <summary>Whether this node is already working through the model.</summary>
+    /// <summary>Whether this node has recently made progress in fetching the model.</summary>
     public bool IsStarted { get; init; }
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>

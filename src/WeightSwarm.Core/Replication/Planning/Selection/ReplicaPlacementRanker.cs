@@ -72,18 +72,18 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>The score that this node's claims carry in the current group of model slices.</summary>
+    /// <summary>The rendezvous score in this node's fetch announcements for the selected group of slices.</summary>
     public ulong OwnScore { get; private set; }
 
     /// <summary>This node's rendezvous hash score for the current model.</summary>
     public ulong OwnModelScore => RendezvousHashing.ComputeScore(Order.Digest, _ownDigest, _ownWeight);
 
-    /// <summary>Whether this node has recently made progress on the current model.</summary>
+    /// <summary>Whether this node has recently made progress in fetching the selected model.</summary>
     public bool IsWorking => Order.IsWorking(_nodes.Self);
 
     private PlacementOrder Order => _order ??= new PlacementOrder(_nodes, _entry!);
 
-    /// <summary>Selects a model and the group of a slice in it. Call before queries.</summary>
+    /// <summary>Selects the model, and the group containing the given slice, that later queries refer to.</summary>
     public void SelectGroup(Entry model, int slice)
     {
         if (model.ModelId != _entry?.ModelId)
@@ -151,8 +151,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Finds the nodes ahead of this one that are working through the model and could store the last counted slice.
-    /// Nodes on probation count only as far as their claims would. Call <see cref="SelectGroup"/> for the slice first.
+    /// Finds the higher-ranked nodes that are fetching the model and could store the last counted slice. Untrusted
+    /// nodes count only up to their replica limit. Call <see cref="SelectGroup"/> for the slice first.
     /// </summary>
     public WorkersAhead FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -174,8 +174,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Whether this node has only just started the model, and has since learned that enough nodes ahead of it are
-    /// making whole copies. Claims compete per group of slices, which would split one copy between the rivals.
+    /// Whether this node should stop fetching a model that it has just started, because enough higher-ranked nodes are
+    /// making complete copies. Otherwise conflicts would be settled per slice group, splitting one copy across nodes.
     /// Call <see cref="SelectGroup"/> for the last counted slice first.
     /// </summary>
     public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
@@ -232,8 +232,8 @@ internal sealed class ReplicaPlacementRanker
         RendezvousHashing.GetJitterMs(_groupDigest, _ownDigest, slice, boundMs);
 
     /// <summary>
-    /// Returns a slice's place in the order in which this node fetches the current model. Each node starts at a
-    /// different group and wraps around, so it takes one run, and nodes that start together duplicate different slices.
+    /// Returns a slice's position in this node's fetch order. Each node starts at a pseudo-random slice group and wraps
+    /// around, so its slices are contiguous, and nodes that start together copy different slices first.
     /// </summary>
     public int GetPosition(int slice)
     {

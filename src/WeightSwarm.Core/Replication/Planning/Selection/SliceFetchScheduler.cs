@@ -143,8 +143,8 @@ internal sealed class SliceFetchScheduler(
     }
 
     /// <summary>
-    /// Whether the model is so new that every holder it ever had counts as recent. Its deficit is then not caused by an
-    /// absence, and needs no confirmation.
+    /// Whether the model is so new that every node that ever stored it counts as recently seen. Its lack of replicas is
+    /// then not caused by offline nodes, so fetching can start without the confirmation delay.
     /// </summary>
     private bool IsFirstCopying(ReplicaDeficit deficit) => deficit is { IsAddition: true, Urgency: < RepairUrgency.U3 }
         && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;

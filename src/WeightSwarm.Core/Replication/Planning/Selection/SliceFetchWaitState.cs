@@ -37,22 +37,22 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     public int Copies { get; init; }
 
     /// <summary>
-    /// The most slices that the workers ahead were seen to have, and when they reached that number; null while this
-    /// node is not waiting for workers.
+    /// The best progress, in total slices, of the higher-ranked nodes that are fetching the model, and when it was
+    /// reached; null while this node is not waiting for such nodes.
     /// </summary>
     public (int Slices, long AtMs)? Delivered { get; init; }
 
     /// <summary>
-    /// Returns a copy updated with the number of slices that the workers ahead have; null if too few are working. When
-    /// they stop, the turns start again, so that the waiting nodes do not all take over at once.
+    /// Returns a copy updated with the total slices of the higher-ranked nodes that are fetching the model. Pass null
+    /// if too few are fetching; the staggered wait then restarts, so that waiting nodes do not all take over at once.
     /// </summary>
     public SliceFetchWaitState WithWorkers(int? slices, long nowMs) =>
         slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
         : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
 
     /// <summary>
-    /// Returns until when the slice is left to the workers ahead: while they gain a slice per claim lifetime, but no
-    /// longer than a claim can last. <paramref name="patience"/> multiplies both periods.
+    /// Returns when this node stops waiting for higher-ranked nodes to fetch the slice: one fetch announcement timeout
+    /// after they last gained a slice, or at the maximum fetch time. <paramref name="patience"/> multiplies both.
     /// </summary>
     public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int patience) =>
         Delivered is not { } delivered ? long.MinValue : Math.Min(

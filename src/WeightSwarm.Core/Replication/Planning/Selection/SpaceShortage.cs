@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal sealed record SpaceShortage(Hash256 Model, int Slice, long Bytes, int Copies)
 {
-    /// <summary>Returns the shortage that a deficit represents, or null if a lack of space is not its cause.</summary>
+    /// <summary>Creates an instance for an under-replicated slice; null if lack of space is not the cause.</summary>
     public static SpaceShortage? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
         // A new donor is not a candidate during its probation, but shows up as a worker once it is copying.
         deficit is { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }

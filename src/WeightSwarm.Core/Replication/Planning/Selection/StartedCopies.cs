@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Reserves the space that this node needs to finish the models that it is working through, so that it does not start
-/// more than it can finish. A more urgent repair may use that space, and so may any last replica. Valid for one pass.
+/// Reserves space for the rest of each model that this node is fetching, so that it does not start more than it can
+/// finish. More urgent repairs, and any repair of a last replica, may use that space. Valid for one planner pass.
 /// </summary>
 internal sealed class StartedCopies
 {
@@ -16,7 +16,7 @@ internal sealed class StartedCopies
     /// <summary>The bytes reserved for all started models.</summary>
     public long ReservedBytes => _reserved.Sum();
 
-    /// <summary>Records the deficits of a pass. Without this call, nothing is reserved.</summary>
+    /// <summary>Computes the reservations from the under-replicated slices. Until then, nothing is reserved.</summary>
     public void Collect(List<ReplicaDeficit> deficits)
     {
         foreach (var deficit in deficits.Where(IsOpen))
@@ -37,12 +37,12 @@ internal sealed class StartedCopies
         return bytes;
     }
 
-    /// <summary>Returns false if a slice would start a model that the unreserved space cannot finish.</summary>
+    /// <summary>Returns false if fetching a slice would start a model that does not fit in unreserved space.</summary>
     public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
         deficit.Urgency == RepairUrgency.U0 || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
         || freeBytes - GetReservedBytes(deficit) >= missing.Sum();
 
-    /// <summary>Records that a slice is being fetched, which starts its model.</summary>
+    /// <summary>Records that a slice is being fetched, and reserves space for the rest of its model.</summary>
     public void OnTaken(ReplicaDeficit deficit)
     {
         if (_unstarted.Remove(deficit.Model.ModelId, out var bytes))

@@ -24,7 +24,7 @@ public sealed class UnplaceableSliceFinder
     private readonly PlannerNodeTable _nodes;
     private readonly NodeConnectivity _connectivity;
 
-    /// <summary>Creates a finder. Without <paramref name="connectivity"/>, only the view gives the paths.</summary>
+    /// <summary>Creates a finder. By default, connectivity is derived from the network view alone.</summary>
     public UnplaceableSliceFinder(SwarmView view, Instant now, NodeConnectivity? connectivity = null)
     {
         _connectivity = connectivity ?? new NodeConnectivity(view, [], []);
@@ -79,7 +79,7 @@ public sealed class UnplaceableSliceFinder
         return false;
     }
 
-    /// <summary>Returns the paths to a slice's online holders or, if none is online, to all its holders.</summary>
+    /// <summary>Returns the ways to connect to a slice's online holders, or to all holders if none is online.</summary>
     private ConnectionPaths GetSourcePaths(ModelReplicationSnapshot model, int slice)
     {
         var (online, all) = (ConnectionPaths.None, ConnectionPaths.None);
@@ -93,7 +93,7 @@ public sealed class UnplaceableSliceFinder
         return online == ConnectionPaths.None ? all : online;
     }
 
-    /// <summary>Whether a fetch is receiving data, which shows a path unknown here, such as a LAN.</summary>
+    /// <summary>Whether a fetch is receiving data, which proves that it has a route, e.g. an unknown LAN.</summary>
     private bool IsProgressing(SliceFetchAnnouncement claim) => claim.ProgressAtMs > claim.StartedMs
         && _nodes.Now.MonotonicMs - claim.ProgressAtMs < _nodes.Timings.ProbeMs * _nodes.Timings.ProbeMisses;
 

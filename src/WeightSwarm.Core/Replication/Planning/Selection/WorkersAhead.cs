@@ -4,17 +4,17 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The nodes ahead of this one that are working through a model and will reach a given slice. A node claims only a few
-/// slices at a time, so the others must leave the rest to it, or no copy would be whole.
+/// The higher-ranked nodes that are fetching a model and will get to a given slice. A node announces only a few fetches
+/// at a time, so other nodes must leave the remaining slices to it, or no node would get a complete copy.
 /// </summary>
 /// <param name="Count">Number of such nodes.</param>
 /// <param name="Slices">How many slices of the model they have together, adding up partly fetched ones.</param>
 internal readonly record struct WorkersAhead(int Count, int Slices)
 {
     /// <summary>
-    /// Returns for how many claim lifetimes without a further slice this node waits for the workers; 0 if they are too
-    /// few for the need. Each surplus worker adds one: if more nodes did not speed up the copy, the source is the
-    /// limit. An unclaimed last replica is never left to a single node.
+    /// Returns how many fetch announcement timeouts this node waits for the higher-ranked nodes to gain a slice; 0 if
+    /// they are fewer than the replicas needed. Each extra node adds one, since several slow fetches suggest a slow
+    /// source. If the slice has one replica left and no announced fetch, at least two such nodes are required.
     /// </summary>
     public int GetPatience(SliceReplicaTally tally)
     {
