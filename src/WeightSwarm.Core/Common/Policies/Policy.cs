@@ -18,7 +18,7 @@ public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domai
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Whether a full node may release replicas in favour of a model that has fewer copies.</summary>
+    /// <summary>Whether a node with no free space may delete replicas to store a model that has fewer copies.</summary>
     public bool MakesRoom { get; init; }
 
     /// <summary>Default rules: five copies, production timings, one copy per subnet, 1 GiB model slices.</summary>

@@ -39,7 +39,7 @@ public sealed record Timings
     public required long LeaseRenewMs { get; init; }
     /// <summary>Lifetime of a node's records unless renewed.</summary>
     public required long LeaseTtlMs { get; init; }
-    /// <summary>How long an offline copy counts as durable, until a grace period is learned for its node.</summary>
+    /// <summary>How long an offline node's replicas still count, until its own grace period has been learned.</summary>
     public required long GraceMs { get; init; }
     /// <summary>A replica counts as recently seen if its node was seen within this window.</summary>
     public required long RecentMs { get; init; }
@@ -70,9 +70,9 @@ public sealed record Timings
     public required long IntentTtlMs { get; init; }
     /// <summary>Backoff before retrying an abandoned replica deletion; the actual wait is 1 to 2 times this.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Maximum random delay before announcing a deletion that frees space.</summary>
+    /// <summary>Maximum random delay before starting to delete a replica because its disk space is needed.</summary>
     public required long ReleaseStepMs { get; init; }
-    /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
+    /// <summary>Maximum random delay before starting to delete a replica that exceeds the target count.</summary>
     public required long ReleaseJitterMs { get; init; }
     /// <summary>How long a model slice must have more replicas than its target before one is deleted.</summary>
     public required long SurplusMs { get; init; }

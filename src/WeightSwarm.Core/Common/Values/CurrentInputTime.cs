@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>The time of the input being handled, which all of a protocol state machine uses as "now".</summary>
+/// <summary>The protocol state machine's clock: holds the time of the event that is being handled.</summary>
 internal sealed class CurrentInputTime(Instant start)
 {
     public Instant Now { get; set; } = start;
