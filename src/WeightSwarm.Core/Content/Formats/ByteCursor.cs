@@ -33,7 +33,7 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
         return true;
     }
 
-    /// <summary>Reads a size: 8 bytes if <paramref name="wide"/>, otherwise 4 as in a format's first version.</summary>
+    /// <summary>Reads a length or count: 8 bytes if <paramref name="wide"/>, otherwise 4 (GGUF version 1).</summary>
     public bool TryReadSize(bool wide, out ulong value)
     {
         if (wide) return TryReadUInt64(out value);

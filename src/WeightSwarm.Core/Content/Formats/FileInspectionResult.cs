@@ -24,7 +24,7 @@ public sealed record FileInspectionResult
     public string Architecture { get; init; } = "";
     /// <summary>Number of files that the model is split into, as this file declares; otherwise 0.</summary>
     public int Splits { get; init; }
-    /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
+    /// <summary>The quantisation that this config file declares for the weights in its folder, or null.</summary>
     public QuantisationConfig? Quantisation { get; init; }
     /// <summary>The weight shard files that this index file lists, relative to the model root.</summary>
     public ImmutableArray<WeightShardIndexEntry> Shards { get; init; } = [];

@@ -25,7 +25,7 @@ public static partial class GgufQuantisationSelector
         return found is null ? [] : [.. found];
     }
 
-    /// <summary>Returns all shards of the GGUF file at a path, in order; empty if it is no GGUF file.</summary>
+    /// <summary>Returns all shards of the GGUF file at a path, in order; empty if it is not a GGUF file.</summary>
     public static ImmutableArray<string> SelectShards(IEnumerable<string> paths, string path) => IsGguf(path)
         ? [.. paths.Where(other => IsGguf(other) && GetStem(other) == GetStem(path)).Order(StringComparer.Ordinal)]
         : [];

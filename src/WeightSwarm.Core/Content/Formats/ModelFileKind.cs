@@ -85,7 +85,7 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the file is of a machine-generated type, so HTML or error text means it is bad.</summary>
+    /// <summary>Whether the path names a config, tokenizer or Python file, which must not be an error page.</summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

@@ -17,7 +17,7 @@ public sealed record ModelInspectionResult(
         "tokenizer", "vocab", "embeddings", "lora",
     ];
 
-    /// <summary>Combines the results for all files. Paths left out of the model can reveal missing data.</summary>
+    /// <summary>Combines all files' results. Excluded paths are checked for signs of unfinished downloads.</summary>
     public static ModelInspectionResult FromFindings(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {

@@ -42,7 +42,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     /// </summary>
     public bool IsLikelyPickle => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _machine.HasImport;
 
-    /// <summary>Whether parsing stopped at joblib's first inline array, leaving the rest unchecked.</summary>
+    /// <summary>Whether parsing stopped at raw array data embedded by joblib, leaving the rest unchecked.</summary>
     public bool EndsAtArray => _machine.IsAtArray;
 
     /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>

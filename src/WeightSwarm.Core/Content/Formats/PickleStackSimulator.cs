@@ -39,7 +39,7 @@ internal sealed class PickleStackSimulator
     /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;
 
-    /// <summary>Whether joblib has described an array whose raw bytes come next, inside the pickle.</summary>
+    /// <summary>Whether the next bytes are raw array data embedded by the joblib library, not opcodes.</summary>
     public bool IsAtArray { get; private set; }
 
     /// <summary>Clears the stack and memo for the next pickle, keeping the findings.</summary>

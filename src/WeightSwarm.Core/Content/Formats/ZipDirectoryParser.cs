@@ -55,7 +55,7 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end)
     protected override void OnEndOfFile()
     {
         if (Position >= end.Offset + end.Bytes) Finish();
-        else Fail(Offset, "the archive's directory ends within a member");
+        else Fail(Offset, "the archive's directory ends in the middle of an entry");
     }
 
     private void Finish()

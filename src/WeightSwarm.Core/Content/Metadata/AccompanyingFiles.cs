@@ -15,7 +15,7 @@ public static partial class AccompanyingFiles
     public static bool IsLicence(string path) =>
         LicenceRegex().IsMatch(path) && !path.Contains("third", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether all these licence files are named after code, so none is known to cover the weights.</summary>
+    /// <summary>Whether every licence file has "code" in its name, so none is known to cover the weights.</summary>
     public static bool CoverOnlyCode(IEnumerable<string> licenceNames) =>
         licenceNames.All(name => name.Contains("code", StringComparison.OrdinalIgnoreCase));
 
@@ -24,8 +24,8 @@ public static partial class AccompanyingFiles
         IsLicence(path) || _documents.Contains(path, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Selects a quantisation (see <see cref="GgufQuantisationSelector.Select"/>) with its vision projector, prompt
-    /// files and documents. Returns nothing if there is no such quantisation.
+    /// Selects the GGUF files of a quantisation (see <see cref="GgufQuantisationSelector.Select"/>), plus the vision
+    /// projector, prompt files, model card, licences and notices. Empty if there is no such quantisation.
     /// </summary>
     public static ImmutableArray<string> SelectQuantisation(IReadOnlyCollection<string> paths, string tag)
     {
@@ -36,8 +36,8 @@ public static partial class AccompanyingFiles
     }
 
     /// <summary>
-    /// Selects a file or folder with the documents and, for a shard of a GGUF file, the other shards. Returns nothing
-    /// if the path does not exist.
+    /// Selects a file or folder, plus the model card, licences and notices. Selecting one shard of a GGUF file selects
+    /// them all. Returns nothing if the path does not exist.
     /// </summary>
     public static ImmutableArray<string> SelectPath(IReadOnlyCollection<string> paths, string selected)
     {

@@ -12,10 +12,10 @@ public sealed record DownloadOriginCheckResult(DownloadOriginState State, string
     /// <summary>Maximum length of the detail, in characters.</summary>
     public const int MaxDetailLength = 256;
 
-    /// <summary>The detail of a model that is still there, and has been gated since it was catalogued.</summary>
+    /// <summary>The <see cref="Detail"/> value for a gated (login-only) model not known to have been public.</summary>
     public const string AlwaysGated = "gated";
 
-    /// <summary>The detail of a gated model without a recorded origin URL, which was once seen to be public.</summary>
+    /// <summary>The <see cref="Detail"/> value for a gated model, added without a URL, that was once public.</summary>
     public const string WasPublic = "was-public";
 
     /// <summary>Untrusted detail shown to node owners. Empty unless it is a single word of safe characters.</summary>

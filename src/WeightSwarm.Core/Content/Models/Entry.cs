@@ -17,7 +17,7 @@ public sealed record Entry
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
-    /// <summary>Whether the commit was superseded when it was added, so no branch should have it.</summary>
+    /// <summary>Whether the Git commit was outdated when the model was added: no branch or tag pointed at it.</summary>
     public bool IsOldCommit { get; init; }
 
     /// <summary>The v1 info-hash, 20 bytes.</summary>

@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>A branch, tag or other Git reference that pointed at a revision.</summary>
 /// <param name="Name">The short name, such as main, v1.0 or refs/pr/4.</param>
 /// <param name="IsTag">Whether it is known to be a tag.</param>
-/// <param name="SeenMs">When it pointed there, in Unix milliseconds. Of several revisions, the latest wins.</param>
+/// <param name="SeenMs">When it was seen at this revision (Unix milliseconds). The latest sighting wins.</param>
 public sealed record GitRef(string Name, bool IsTag, long SeenMs)
 {
     /// <summary>The name of the default branch.</summary>
@@ -32,7 +32,7 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
 
     /// <summary>
     /// Creates aliases from untrusted input, given in order of importance. Drops invalid names, duplicates and whatever
-    /// exceeds the size limits; main is moved up to second place.
+    /// exceeds the size limits. The "main" branch is placed second unless it is already first.
     /// </summary>
     public static ModelAliases Create(IEnumerable<GitRef> refs, IEnumerable<string> names)
     {
@@ -55,8 +55,8 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
     public bool HasName(string name) => Names.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Adds newer aliases, which displace older ones if there are too many. The first reference stays first, because
-    /// origin checks follow it.
+    /// Adds newer aliases, which displace older ones if there are too many. The first Git reference stays first,
+    /// because it is the branch or tag that nodes check for upstream changes.
     /// </summary>
     public ModelAliases Add(ModelAliases newer) =>
         Create(Refs.Take(1).Concat(newer.Refs).Concat(Refs), newer.Names.Concat(Names));
@@ -66,7 +66,7 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
         Names.RemoveAll(name => !name.StartsWith(scope, StringComparison.Ordinal)) is var names
         && names.Length == Names.Length ? this : Create(Refs, names);
 
-    /// <summary>Changes the time of every reference.</summary>
+    /// <summary>Returns a copy in which each Git reference's last-seen time is set by the given function.</summary>
     public ModelAliases WithTimes(Func<GitRef, long> getSeenMs) =>
         Create(Refs.Select(one => one with { SeenMs = getSeenMs(one) }), Names);
 

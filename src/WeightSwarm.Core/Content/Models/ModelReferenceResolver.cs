@@ -55,7 +55,7 @@ public static class ModelReferenceResolver
             ? SelectSameRevision(entries, latest) : [];
     }
 
-    /// <summary>Returns the given entry and the model's other selections of files from the same commit.</summary>
+    /// <summary>Returns the given entry and all other entries for the same model name and Git commit.</summary>
     public static ImmutableArray<Entry> SelectSameRevision(IEnumerable<Entry> entries, Entry one)
     {
         var commit = one.Revision.Split('+')[0];

@@ -12,8 +12,8 @@ public enum CommitPathState
 }
 
 /// <summary>
-/// The names in a commit, as far as commit proofs reveal them. A proof lists every folder that leads to one of its
-/// files in full, and no other folder. Immutable.
+/// The immutable, possibly partial file listing of a Git commit, built from <see cref="GitCommitProof"/> objects. Only
+/// the folders on the path to a proven file are known, and each of those is listed completely.
 /// </summary>
 public sealed class GitCommitListing
 {

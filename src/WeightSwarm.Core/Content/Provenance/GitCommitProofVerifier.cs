@@ -19,7 +19,7 @@ public sealed record VerifiedCommit(string Id, GitCommit Commit, ImmutableArray<
 /// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
 public static class GitCommitProofVerifier
 {
-    /// <summary>Returns a revision name's commit hash without any file subset suffix ('+'), or null if none.</summary>
+    /// <summary>Returns the commit hash of a revision named COMMIT or COMMIT+SUFFIX; null for any other name.</summary>
     public static string? GetCommitId(string revision)
     {
         var commit = revision.Split('+')[0];

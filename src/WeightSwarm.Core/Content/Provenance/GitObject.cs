@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Provenance;
 /// <summary>Computes git object ids, the SHA-1 of an object's type, length and content (git-hash-object(1)).</summary>
 public static class GitObject
 {
-    /// <summary>Maximum size of a file stored directly in git. Model hosts require larger ones outside it.</summary>
+    /// <summary>Maximum size of a file stored directly in git. Model hosts require Git LFS for larger ones.</summary>
     public const long MaxBlobBytes = 100 << 20;
 
     /// <summary>Computes the id of a commit, tree or blob as 40 hexadecimal digits.</summary>

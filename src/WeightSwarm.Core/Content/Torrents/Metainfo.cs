@@ -59,7 +59,7 @@ public sealed class Metainfo
     /// refers to <paramref name="bytes"/> instead of copying them.
     /// </summary>
     /// <param name="bytes">The .torrent.</param>
-    /// <param name="known">The info-hashes of these very bytes, taken without a check; null to compute them.</param>
+    /// <param name="known">Precomputed info-hashes, which are not verified; null to compute them.</param>
     public static MetainfoParseResult ParseTrusted(ReadOnlyMemory<byte> bytes, InfoHashes? known = null) =>
         MetainfoParser.Parse(bytes, isTrusted: true, known);
 
@@ -187,11 +187,11 @@ public sealed class Metainfo
         .Raw(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{hashes.PiecesV1.Length}:"))).ToArray();
 }
 
-/// <summary>The parser's result. The v1-only info-hash has its default value until it is needed.</summary>
+/// <summary>The fields of a parsed .torrent. The derived v1-only info-hash is unset until it is needed.</summary>
 internal sealed record ParsedMetainfoFields(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, InfoHashes InfoHashes, MetainfoHashes Hashes);
 
-/// <summary>The bulk of a .torrent, as slices of its bytes. The v1 members are empty if it is v2 only.</summary>
+/// <summary>The large sections of a .torrent, as views of its bytes. The v1 fields are empty if v2 only.</summary>
 internal sealed record MetainfoHashes(
     ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> FilesV1,
     ReadOnlyMemory<byte> PiecesV1, ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayersByRoot);

@@ -16,7 +16,7 @@ public static class Sha1
     [SuppressMessage("Security", "CA5350", Justification = "BEP 3 prescribes SHA-1")]
     public static byte[] Compute(ReadOnlySpan<byte> data) => SHA1.HashData(data);
 
-    /// <summary>Computes the SHA-1 of three parts, without copying them into one.</summary>
+    /// <summary>Computes the SHA-1 of the concatenation of three buffers, without copying them.</summary>
     public static byte[] Compute(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);

@@ -10,7 +10,7 @@ internal static class V1FileListValidator
     public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
     {
         tailPadded = true;
-        if (list.Kind != BencodeKind.List) return "its v1 files are not a list";
+        if (list.Kind != BencodeKind.List) return "its v1 'files' value is not a list";
         using var entries = list.Items.GetEnumerator();
         for (var i = 0; i < files.Length; i++)
         {
