@@ -59,7 +59,7 @@ public abstract record CoreInput
         /// <summary>Whether to dial the addresses immediately, even if earlier dials failed.</summary>
         public bool DialNow { get; init; }
 
-        /// <summary>The former addresses of the same host name, which are forgotten if they do not respond.</summary>
+        /// <summary>Addresses that the bootstrap host name used to resolve to; forgotten if unreachable.</summary>
         public IReadOnlyList<IPEndPoint> Replaced { get; init; } = [];
     }
 
@@ -91,8 +91,8 @@ public abstract record CoreInput
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
-        /// Available bytes for each model that has less space than the whole node: 0 for a model that is served from
-        /// the owner's own files, or that the owner has stopped sharing.
+        /// Per-model overrides of the available bytes, for models that cannot use all of the node's space. The value is
+        /// 0 for a model that is served from the owner's own files, or that the owner has stopped sharing.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;
@@ -114,26 +114,26 @@ public abstract record CoreInput
     public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
 
     /// <summary>
-    /// A reader needs a model slice that is not stored here. It is fetched into the reader cache without telling other
-    /// nodes, unless the node's owner refuses to host the model.
+    /// An HTTP client needs a model slice that is not stored here. It is fetched into the read cache without notifying
+    /// other nodes, unless the node's owner has declined to host the model.
     /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
-    /// <summary>A reader has started on some slices. They are not evicted before its <see cref="ReadEnded"/>.</summary>
+    /// <summary>An HTTP client has started to read model slices. They are not evicted until the read ends.</summary>
     public sealed record ReadStarted(SliceRead Read) : CoreInput;
 
-    /// <summary>A reader has finished or disconnected.</summary>
+    /// <summary>An HTTP client has finished reading model slices, or has disconnected.</summary>
     public sealed record ReadEnded(SliceRead Read) : CoreInput;
 
-    /// <summary>The cache marks saved by the previous run. Must precede the pins and all stored slices.</summary>
+    /// <summary>The previous run's read cache index. Must arrive before pinned models and stored slices do.</summary>
     public sealed record CacheRestored(IReadOnlyList<CacheMarks> Saved) : CoreInput;
 
-    /// <summary>The owner has added a model, so any of its slices in the reader cache become holdings.</summary>
+    /// <summary>The node's owner has added a model, so its cached slices become regular, advertised replicas.</summary>
     public sealed record ModelAdded(Hash256 Model) : CoreInput;
 
     /// <summary>
-    /// A download needs <paramref name="Bytes"/> more in the donation that has the slices <paramref name="From"/>.
-    /// Starts at most one round of evictions, so the host repeats it until the download fits.
+    /// A download needs <paramref name="Bytes"/> more space in a donated folder, whose slices <paramref name="From"/>
+    /// lists. Starts at most one round of cache evictions, so the I/O layer resends it until the download fits.
     /// </summary>
     public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
 
@@ -153,8 +153,8 @@ public abstract record CoreInput
     public sealed record StartupLoadCompleted : CoreInput;
 
     /// <summary>
-    /// Whether the host has yet to search its folders for replicas that its database does not list. While it has, the
-    /// node fetches nothing before the end of its quiet period.
+    /// Reports whether the I/O layer still has to scan its folders for replicas that are missing from its database. No
+    /// fetch starts until that scan or the waiting period after startup has ended.
     /// </summary>
     public sealed record FolderSearchChanged(bool IsPending) : CoreInput;
 
@@ -167,7 +167,7 @@ public abstract record CoreInput
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
     public sealed record ModelDropped(Hash256 Model) : CoreInput
     {
-        /// <summary>Whether a fault is the cause. The model's cached slices are then cached when it returns.</summary>
+        /// <summary>Whether a fault caused the drop. If so, cached slices are still cached after recovery.</summary>
         public bool IsFault { get; init; }
     }
 

@@ -83,12 +83,12 @@ public abstract record CoreOutput
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>Replace a model's saved cache marks.</summary>
+    /// <summary>Save which of a model's slices are in the read cache, and how recently each was read.</summary>
     public sealed record SaveCache(CacheMarks Marks) : CoreOutput;
 
     /// <summary>
-    /// Delete a cached slice that another holder has just proved. Always reported back as
-    /// <see cref="CoreInput.EvictionEnded"/>; a slice that could not be deleted is first reported as held.
+    /// Delete a cached slice that another node has just proved it stores. Completion is always reported as
+    /// <see cref="CoreInput.EvictionEnded"/>; if deletion fails, the slice is first reported as still stored.
     /// </summary>
     public sealed record Evict(Hash256 Model, int Slice) : CoreOutput;
 

@@ -24,13 +24,13 @@ public enum SliceDeletionReason
 /// A request to free space in one donated folder, caused by the owner or by the state of a volume. The protocol state
 /// machine chooses the model slices, safest to delete first, and applies its normal safety checks before deleting them.
 /// </summary>
-/// <param name="Donation">The donation's name in reports.</param>
+/// <param name="Donation">The donated folder's name in reports.</param>
 /// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/> and
 /// <see cref="SliceDeletionReason.MakeRoom"/>, which the core determines itself.</param>
 /// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
 /// <param name="DeadlineUnixMs">Time after which slices are released without waiting for proofs; null for
 /// never.</param>
-/// <param name="From">The slices stored in the donation, by model id.</param>
+/// <param name="From">The slices stored in the donated folder, by model id.</param>
 public sealed record FreeUpSpaceRequest(
     string Donation, SliceDeletionReason Reason, long Bytes, long? DeadlineUnixMs,
     ImmutableSortedDictionary<Hash256, SliceSet> From);

@@ -40,7 +40,7 @@ public static class FetchProgressAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
 
-    /// <summary>Creates a signed answer. The state may be Held only if a proof is given.</summary>
+    /// <summary>Creates a signed answer. An answer with the state <c>Held</c> must include a Merkle proof.</summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, FetchProgressChallenge challenge, V1.AnswerState state,
         MerkleLeafProof? proof)

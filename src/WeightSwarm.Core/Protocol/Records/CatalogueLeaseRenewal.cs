@@ -29,7 +29,7 @@ public static class CatalogueLeaseRenewal
         return due;
     }
 
-    /// <summary>Whether a record must be re-signed on its own account; see <see cref="SelectDue"/>.</summary>
+    /// <summary>Whether network rules or a catalogue entry need re-signing: half expired, or future-dated.</summary>
     public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
         (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 /// <param name="Above">A node enters sharded mode with more live node records than this.</param>
 /// <param name="Below">A node leaves sharded mode with fewer than this. Less than <paramref name="Above"/>.</param>
-/// <param name="Bits">There are 2^Bits buckets; 1 to 10.</param>
+/// <param name="Bits">There are 2^Bits shards; 1 to 10.</param>
 public sealed record CatalogueShardingRules(int Above, int Below, int Bits)
 {
     /// <summary>Production rules: split into 1,024 shards above 20,000 nodes, and merge below 16,000.</summary>

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public sealed class GossipRecordSet
 {
-    /// <summary>Maximum lifetime of network rules or a catalogue entry. Only version 0.1 then drops them.</summary>
+    /// <summary>Maximum lease of network rules or a catalogue entry. Only version 0.1 drops them on expiry.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
@@ -62,7 +62,7 @@ public sealed class GossipRecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
+    /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
     public RecordReconciliationIndex Index => _indexes.Main;
     /// <summary>The reconciliation indexes: one for all records, and one per separately reconciled subset.</summary>
     internal ReconciliationIndexes Indexes => _indexes;

@@ -30,7 +30,7 @@ internal static class LeaseRenewalCodec
     /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>Whether a record has expired by itself, and so is accepted only if a renewal lists it.</summary>
+    /// <summary>Whether a record's own lease has ended, so that it is accepted only if a renewal lists it.</summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 

@@ -12,7 +12,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     private CatalogueShardRecordIndexes? _scopes;
     private bool _isSharded;
 
-    /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
+    /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
     /// <summary>All records except the expired network rules and catalogue entries that version 0.1 drops.</summary>

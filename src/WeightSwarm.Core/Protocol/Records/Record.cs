@@ -62,7 +62,7 @@ public sealed class Record
     private IMessage? _parsed;
     private object? _derived;
 
-    /// <summary>Caches a value computed from this record alone. Each kind may use only one such function.</summary>
+    /// <summary>Caches a value computed from this record alone. Use only one such function per record kind.</summary>
     internal T GetDerived<T>(Func<Record, T> make) where T : class => _derived as T ?? (T)(_derived = make(this));
 
     /// <summary>Parses the body once and caches it. Callers must not modify the result.</summary>

@@ -65,7 +65,7 @@ internal sealed class RecordTable(ulong salt)
         }
     }
 
-    /// <summary>Moves the expiry of every record that has one, in milliseconds; negative is earlier.</summary>
+    /// <summary>Adds an offset in milliseconds, which may be negative, to every finite expiry time.</summary>
     public void ShiftExpiries(long byMs)
     {
         if (byMs == 0 || NextExpiryMs == long.MaxValue) return;
