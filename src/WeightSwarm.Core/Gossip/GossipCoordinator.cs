@@ -81,7 +81,7 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
-    /// <summary>Whether an early reconciliation is scheduled with any peer.</summary>
+    /// <summary>Whether a follow-up reconciliation, before the regular one, is scheduled with any peer.</summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
     /// <summary>Monotonic time of the next broadcast work; <see cref="long.MaxValue"/> if there is none.</summary>
@@ -106,7 +106,7 @@ internal sealed class GossipCoordinator
     /// <inheritdoc cref="PeerDialler.DialNow"/>
     public void DialNow(IPEndPoint address, Instant now) => _dialler.DialNow(address, now);
 
-    /// <summary>Closes all streams, which used the previous interface, and lets every address be dialled.</summary>
+    /// <summary>Handles a change of network interface: closes all streams and resets the dial backoff.</summary>
     public void OnInterfaceChanged()
     {
         foreach (var session in _sessions.All) Drop(session, "the network interface changed");

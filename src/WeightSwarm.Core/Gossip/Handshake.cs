@@ -27,8 +27,8 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutput
     private bool IsIdSecret => records.Charter?.Policy.IsPrivate ?? true;
 
     /// <summary>
-    /// Computes the proof that a dialler knows the network id. TLS has authenticated both node ids, so the listener can
-    /// neither pass the proof on to another member nor send it back.
+    /// Computes the HMAC with which a connecting node proves that it knows the network id. It covers both nodes'
+    /// TLS-authenticated ids, so the listener cannot replay it to another member or back to the sender.
     /// </summary>
     public static byte[] ComputeProof(NetworkId network, NodeId dialler, NodeId listener) => HMACSHA256.HashData(
         network.Hash.ToArray(),

@@ -18,7 +18,7 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
         return idle ?? [];
     }
 
-    /// <summary>Returns when (monotonic) an idle stream is to be closed. Liveness checks count as use.</summary>
+    /// <summary>Returns the monotonic time at which to close an idle stream. Monitoring counts as use.</summary>
     public long GetDueMs(Session session, Instant now)
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;

@@ -142,8 +142,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Makes all remaining links eager after an eager link is lost, instead of waiting for a missed record. The next
-    /// record prunes those that are redundant.
+    /// Switches all remaining links to pushing full records (Plumtree's "eager" mode) when such a link is lost, instead
+    /// of waiting for a missed record. Redundant links are pruned again on the next broadcast.
     /// </summary>
     public void Reroute()
     {

@@ -11,7 +11,7 @@ internal sealed class ReconnectPeerTracker(
 {
     private List<RememberedPeer> _anchors = [];
 
-    /// <summary>Asks to save the peers to dial first after a restart (anchors), if they have changed.</summary>
+    /// <summary>Emits a request to save the peers to dial first after a restart, if they have changed.</summary>
     public void Update()
     {
         Session? oldest = null, second = null;

@@ -37,7 +37,7 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
-    /// <summary>Rate limit for records that a peer announces but never sends (perhaps since replaced).</summary>
+    /// <summary>Rate limit for records that a peer announces but never sends (they may be superseded).</summary>
     public required TokenBucketRate Promises { get; init; }
     /// <summary>Rate limit per author for bulk record kinds: one record per model, model slice or node.</summary>
     public required TokenBucketRate WideKind { get; init; }

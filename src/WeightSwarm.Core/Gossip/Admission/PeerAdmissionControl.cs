@@ -20,7 +20,7 @@ internal sealed class PeerAdmissionControl(
 {
     private const int MaxStreamsPerPeer = 4;
 
-    /// <summary>Open connections at which a new incoming one must evict another. Monitor nodes are exempt.</summary>
+    /// <summary>Connection count at which a new incoming one evicts another. Liveness monitors are exempt.</summary>
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();

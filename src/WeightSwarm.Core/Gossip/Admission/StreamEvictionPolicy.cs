@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>An incoming stream that may be evicted.</summary>
 /// <param name="Session">The stream's id.</param>
-/// <param name="Network">The wide address range of the peer; null for a private address.</param>
+/// <param name="Network">The peer's IPv4 /16 or IPv6 /32; null for a private address.</param>
 /// <param name="OpenedMs">When the stream opened, on the monotonic clock.</param>
 /// <param name="RttMs">The latest round-trip time; -1 if unknown.</param>
 /// <param name="LastDeliveryMs">When it last delivered a new record; <see cref="long.MinValue"/> for never.</param>

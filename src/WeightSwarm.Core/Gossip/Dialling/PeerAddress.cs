@@ -27,7 +27,7 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
     public PeerTrustLevel Trust { get; set; }
     /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
-    /// <summary>Whether the address is from an invite or earlier run, so is kept if no node record lists it.</summary>
+    /// <summary>Whether the address is from an invite or earlier run, and so is kept without a node record.</summary>
     public bool Invited { get; } = invited;
     /// <summary>Whether the address is from the untrusted DHT and no response or node record confirms it.</summary>
     public bool Unconfirmed { get; set; }

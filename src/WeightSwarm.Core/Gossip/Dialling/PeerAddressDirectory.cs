@@ -104,7 +104,7 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) Forget(address);
     }
 
-    /// <summary>Forgets a host name's former address, unless it still works or a record listed it.</summary>
+    /// <summary>Forgets an address that a host name used to resolve to, if it is a failing bootstrap address.</summary>
     public void ForgetIfFailing(IPEndPoint endPoint)
     {
         if (Find(endPoint) is { Invited: true, Failures: > 0 } address) Forget(address);

@@ -19,7 +19,7 @@ internal sealed class PeerDialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>The monitor list and closed-stream count when all monitors were last found connected.</summary>
+    /// <summary>Caches the last check that found all monitors connected; valid until either value changes.</summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -44,7 +44,7 @@ internal sealed class PeerDialler(
         return true;
     }
 
-    /// <summary>Dials a known address despite its backoff and busy slots, unless its node is connected.</summary>
+    /// <summary>Dials a known address unless its node is connected, ignoring backoff and the dial limit.</summary>
     public void DialNow(IPEndPoint endPoint, Instant now)
     {
         if (addresses.Find(endPoint) is not { } address) return;
@@ -135,7 +135,7 @@ internal sealed class PeerDialler(
         return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
     }
 
-    /// <summary>Returns an address's trust level; none for a new node, unless saved as a long-lived peer.</summary>
+    /// <summary>Returns an address's trust level. New nodes have none, unless saved as long-lived neighbours.</summary>
     private PeerTrustLevel GetTrust(PeerAddress address) =>
         address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
         : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None
