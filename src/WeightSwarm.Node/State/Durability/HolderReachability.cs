@@ -11,14 +11,14 @@ internal enum UnreachableReason
     NoPath,
     /// <summary>The other node is offline.</summary>
     Offline,
-    /// <summary>This node has no stream to any peer, so the fault may be its own.</summary>
+    /// <summary>This node is not connected to any peer, so the problem may be local.</summary>
     CutOff,
 }
 
-/// <summary>A model's unreachable holders, and the number of slices that no reachable holder has but they do.</summary>
+/// <summary>The unreachable nodes that store a model, and the number of slices that only they have.</summary>
 internal sealed record ModelReachability(IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
 
-/// <summary>Determines which holders this node can download from. Valid for one view.</summary>
+/// <summary>Determines which peers this node can download from. Valid for one snapshot of the network.</summary>
 internal sealed class HolderReachability(SwarmView view, NodeConnectivity connectivity)
 {
     public SwarmView View => view;
@@ -28,11 +28,11 @@ internal sealed class HolderReachability(SwarmView view, NodeConnectivity connec
     /// <summary>Whether this node can use a relay that is online.</summary>
     public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectionPaths.Relayed);
 
-    /// <summary>Takes a snapshot that can be used on any thread; null until the charter has been received.</summary>
+    /// <summary>Takes a thread-safe snapshot; null until the network rules have been received.</summary>
     public static HolderReachability? FromCore(SwarmCore? core) => core?.View is not { } view ? null
         : new HolderReachability(view, new NodeConnectivity(view, core.Nodes, core.Peers.Select(peer => peer.Peer)));
 
-    /// <summary>Returns why this node cannot download from a node; null if it can, or if that is this node.</summary>
+    /// <summary>Returns why this node cannot download from the given node; null if it can, and for itself.</summary>
     public UnreachableReason? Check(NodeId node) => node == view.Self ? null
         : view.Nodes.GetValueOrDefault(node) is not { AbsentSinceMs: null } ? UnreachableReason.Offline
         : !connectivity.HasPeers ? UnreachableReason.CutOff

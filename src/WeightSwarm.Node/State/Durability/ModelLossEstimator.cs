@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
-/// Estimates the probability that a model is lost within a year, which happens when any one of its
-/// <see cref="HolderSet"/>s dies out. See docs/internals/durability.md for the limitations.
-/// Valid for one snapshot of the network; not thread-safe.
+/// Estimates the probability that a model is lost within a year, which happens when every replica in any one
+/// <see cref="HolderSet"/> is lost. See docs/internals/durability.md for the limitations. Valid for one snapshot of the
+/// network; not thread-safe.
 /// </summary>
 internal sealed class ModelLossEstimator(
     SwarmView view, Instant now, double lifetimeDays, NodeConnectivity? connectivity = null)

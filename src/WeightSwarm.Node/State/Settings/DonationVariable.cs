@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>Parses WEIGHTSWARM_DONATE: donations as PATH=SIZE, or SIZE for the default folder, with commas.</summary>
+/// <summary>Parses WEIGHTSWARM_DONATE, a comma-separated list of PATH=SIZE, or SIZE for the default folder.</summary>
 internal static class DonationVariable
 {
     private const string Form = "write PATH=SIZE, such as /data=500GB, with commas between donations";

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>
-/// The variables that make a daemon join a network. An invite is a secret, so they are not in
+/// The environment variables that make a daemon join a network. An invite is a secret, so they are not in
 /// <see cref="SettingTable"/>, whose values are displayed, and no message quotes them.
 /// </summary>
 internal sealed class InviteVariables(Func<string, string?> environment)
@@ -16,7 +16,7 @@ internal sealed class InviteVariables(Func<string, string?> environment)
     /// <summary>The name of the variable that gives the invite; null if neither is set.</summary>
     public string? Source => IsSet(InviteFile) ? InviteFile : IsSet(Invite) ? Invite : null;
 
-    /// <summary>Further addresses of members, as for <c>network join --at</c>.</summary>
+    /// <summary>Extra peer addresses to dial when joining, as with <c>network join --at</c>.</summary>
     public string[] Addresses => (environment(JoinAt) ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Reads the invite from <see cref="Source"/>. Returns null and the problem on failure.</summary>

@@ -91,7 +91,7 @@ public sealed class NodeSettings
             : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
     }
 
-    /// <summary>Adds a section for each donation in the variable, in place of the file's for that folder.</summary>
+    /// <summary>Adds the donations from WEIGHTSWARM_DONATE, overriding file entries for the same folders.</summary>
     private void AddDonationsFromEnvironment()
     {
         var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);

@@ -269,7 +269,7 @@ public static class SettingTable
         Example = ".example.org",
     };
 
-    /// <summary>The hub that answers the endpoint's requests for uncatalogued models; unset to refuse them.</summary>
+    /// <summary>The Hugging Face server to which requests for uncatalogued models go; unset to reject them.</summary>
     public static Setting HubFallback { get; } = new(
         "hub.fallback", SettingValueType.ServerUrl, "",
         "Hub to which the local endpoint forwards requests for models and files that are not in the catalogue")

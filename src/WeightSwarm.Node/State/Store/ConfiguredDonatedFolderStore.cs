@@ -8,7 +8,7 @@ internal sealed record ConfiguredDonatedFolder(Guid Id, long Bytes);
 
 /// <summary>The size that WEIGHTSWARM_DONATE last gave for a folder, whether or not it could be applied.</summary>
 /// <param name="Bytes">The size.</param>
-/// <param name="Superseded">The size from an earlier command that it has yet to replace; null if there is none.</param>
+/// <param name="Superseded">A size set by an earlier command that is still to be replaced; null if none.</param>
 internal sealed record SeenDonationVariable(long Bytes, long? Superseded);
 
 /// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>
@@ -30,12 +30,12 @@ internal sealed class ConfiguredDonatedFolderStore
     public void Save(string path, ConfiguredDonatedFolder donation) => _database.Write(session =>
         session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
 
-    /// <summary>Returns what the variable last gave for a path; null if it has never named the path.</summary>
+    /// <summary>Returns the size that WEIGHTSWARM_DONATE last specified for a path; null if it never did.</summary>
     public SeenDonationVariable? GetVariable(string path) => _database.Read(session =>
         session.GetMeta($"{VariablePrefix}size:{path}") is { } bytes
             ? new SeenDonationVariable(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
 
-    /// <summary>Durably records what the variable gives for a path.</summary>
+    /// <summary>Durably records the size that WEIGHTSWARM_DONATE specifies for a path.</summary>
     public void SaveVariable(string path, SeenDonationVariable seen) => _database.Write(session =>
         session.SetMeta($"{VariablePrefix}size:{path}", seen.Bytes)
         + session.SetMeta($"{VariablePrefix}superseded:{path}", seen.Superseded));

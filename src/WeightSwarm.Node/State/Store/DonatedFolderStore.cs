@@ -10,7 +10,7 @@ internal sealed class DonatedFolderStore
     internal DonatedFolderStore(Database database, LocalModelFolderStore models, TimeProvider time) =>
         (_database, _models, _time) = (database, models, time);
 
-    /// <summary>The slices in the donations that are stored only for readers.</summary>
+    /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
     public required ReaderCacheStore Cache { get; init; }
 
     /// <summary>Lists all donated folders, oldest first.</summary>

@@ -19,7 +19,7 @@ internal sealed record Donation(
     /// </summary>
     public long? DeadlineMs { get; init; }
 
-    /// <summary>Returns the donation as the owner has made it again: no longer being returned or evacuated.</summary>
+    /// <summary>Returns a copy with new limits, cancelling any return to the owner or failed-disk evacuation.</summary>
     public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
     {
         QuotaBytes = quotaBytes,

@@ -9,7 +9,7 @@ internal sealed record MonthTraffic(int Month, long Bytes, long RelayedBytes)
     public MonthTraffic Add(long bytes, long relayedBytes) => new(Month, Bytes + bytes, RelayedBytes + relayedBytes);
 }
 
-/// <summary>The monthly traffic total, with the data needed to undo a change of month made by a wrong clock.</summary>
+/// <summary>The monthly traffic total, with the data needed to undo a month rollover caused by a wrong clock.</summary>
 /// <param name="Current">The month that the clock shows.</param>
 /// <param name="Previous">The month that the clock showed before, including all traffic since; null if none.</param>
 /// <param name="ChangedMs">When the month last changed, in Unix milliseconds.</param>

@@ -100,7 +100,9 @@ internal sealed class NetworkMembershipStore
             GetHostNamesKey(network),
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
-    /// <summary>Whether the node has been in a network while the daemon's environment had an invite to it.</summary>
+    /// <summary>
+    /// Whether the node was ever a member of this network while an environment variable supplied an invite to it.
+    /// </summary>
     public bool IsConfigured(NetworkId network) =>
         _database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
 

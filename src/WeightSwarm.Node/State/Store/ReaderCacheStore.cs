@@ -5,8 +5,8 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores which slices were requested only for readers. A stored slice without such a mark is a holding, as are all
-/// slices of earlier versions. Thread-safe.
+/// Records which slices are cached: fetched only for clients of the local HTTP endpoint. Any other stored slice is a
+/// replica, including all that were stored before this cache existed. Thread-safe.
 /// </summary>
 internal sealed class ReaderCacheStore(
     Database database, LocalModelFolderStore models, LocalCatalogueEntryStore entries)
@@ -20,7 +20,7 @@ internal sealed class ReaderCacheStore(
         row => new CacheMarks(
             Hash256.TryParseHex(row.GetString(0), out var model) ? model : default, Decode(row.ReadBytes(1)))));
 
-    /// <summary>Returns the marked slices that are verified in a donation, by model id.</summary>
+    /// <summary>Returns the verified, cached slices in a donated folder, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> ListStored(Guid donation) => List()
         .Select(marks => (marks.Model, Slices: SliceSet.Create(models.ListFolders(marks.Model)
             .Where(folder => folder.Donation == donation).SelectMany(folder => folder.Verified.Slices)
@@ -31,7 +31,7 @@ internal sealed class ReaderCacheStore(
     public long GetStoredBytes(Guid donation) => ListStored(donation)
         .Sum(model => entries.Get(model.Key) is { } entry ? model.Value.Slices.Sum(entry.GetSliceBytes) : 0);
 
-    /// <summary>Durably replaces the marks of some models. For a model that appears twice, the last one wins.</summary>
+    /// <summary>Durably replaces each given model's list of cached slices. The last entry for a model wins.</summary>
     public void Save(IReadOnlyList<CacheMarks> changes)
     {
         if (changes.Count == 0) return;

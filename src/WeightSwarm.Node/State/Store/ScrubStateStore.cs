@@ -130,8 +130,8 @@ internal sealed class ScrubStateStore
     });
 
     /// <summary>
-    /// Asks for everything in a donated folder (if null: in the owner's folders of a model) to be scrubbed now, while
-    /// it stays advertised. Does nothing if that was last requested less than <paramref name="minIntervalMs"/> ago.
+    /// Requests an immediate scrub of a donated folder or, if that is null, of the owner's own files of a model. The
+    /// data stays advertised. Does nothing within <paramref name="minIntervalMs"/> of the previous request.
     /// </summary>
     public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {

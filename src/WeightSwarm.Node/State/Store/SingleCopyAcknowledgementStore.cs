@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Stores the network in which the owner has acknowledged having a single copy. Thread-safe.</summary>
+/// <summary>Records that the owner accepts having only one copy of the models in a network. Thread-safe.</summary>
 internal sealed class SingleCopyAcknowledgementStore
 {
     private const string Key = "single_copy_network";

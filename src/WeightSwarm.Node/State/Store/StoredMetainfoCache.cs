@@ -4,12 +4,12 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A stored .torrent cannot be read, which says nothing about the model's own files.</summary>
+/// <summary>Thrown when a stored .torrent file cannot be read. The model's data may still be intact.</summary>
 internal sealed class PieceHashesUnavailableException(string message, Exception? inner) : IOException(message, inner);
 
 /// <summary>
-/// Keeps the piece hashes of local models on disk: they take 50 MB per terabyte. A model's <see cref="Metainfo"/> has
-/// only its file list, and reads the hashes through this cache when they are needed. Thread-safe.
+/// Loads piece hashes from stored .torrent files on demand, because keeping them all in memory would take 50 MB per
+/// terabyte of models. A model's <see cref="Metainfo"/> has only its file list and uses this LRU cache. Thread-safe.
 /// </summary>
 internal sealed class StoredMetainfoCache(ContentAddressedStore store)
 {
@@ -30,8 +30,8 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     public int Failures => Volatile.Read(ref _failures);
 
     /// <summary>
-    /// Returns a validated metainfo without its hashes, or unchanged if <paramref name="hash"/>, the SHA-256 of its
-    /// file, is not stored.
+    /// Returns a copy of a validated metainfo that loads its piece hashes from disk on demand. Returns the original if
+    /// no .torrent file is stored under the SHA-256 <paramref name="hash"/>.
     /// </summary>
     public Metainfo Detach(Metainfo metainfo, Hash256 hash)
     {
@@ -69,7 +69,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
         return read.Bytes ?? throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
     }
 
-    /// <summary>Returns and forgets the files that could not be loaded. Their models cannot be served.</summary>
+    /// <summary>Returns and clears the hashes of unloadable .torrent files, whose models cannot be served.</summary>
     public List<Hash256> TakeFailed() =>
         _failed.IsEmpty ? [] : [.. _failed.Keys.Where(hash => _failed.TryRemove(hash, out _))];
 

@@ -26,8 +26,8 @@ internal sealed class SwarmCoreWorkQueue
         : Work;
 
     /// <summary>
-    /// A counter that increases whenever the node's protocol state machine is replaced, or accepts network rules, a
-    /// catalogue entry or a refusal record.
+    /// A counter that increases whenever the node's protocol state machine is replaced, or stores network rules, a
+    /// catalogue entry or the rejection of a proposed model.
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -35,7 +35,7 @@ internal sealed class SwarmCoreWorkQueue
 
     public static ControlException NoNetwork() => new(
         ControlExit.Refused, "no-network",
-        "this node belongs to no network yet: run `weightswarm setup`, or only `weightswarm network create NAME` or " +
+        "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
 
     /// <summary>
