@@ -4,8 +4,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
 /// Rate-limits each peer's proof-of-possession challenges to an initial burst and then one every two seconds, because a
-/// proof costs up to eight piece reads. A challenge for a single leaf counts a quarter, so that one auditor can cover a
-/// large holder within an audit window. Thread-safe.
+/// proof costs up to eight piece reads. A challenge for a single Merkle leaf is charged a quarter as much, so that one
+/// peer can audit a node with many replicas within one audit window. Thread-safe.
 /// </summary>
 internal sealed class ChallengeRateLimiter(TimeProvider time)
 {

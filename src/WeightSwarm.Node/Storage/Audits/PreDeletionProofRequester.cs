@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Asks other nodes to prove that they store a slice, before this node deletes its own replica of it or makes
-/// room for it.
+/// Asks other nodes to prove that they store a slice, before this node deletes its own replica of that slice or frees
+/// space to fetch it.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
     SliceMerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,

@@ -20,7 +20,7 @@ internal abstract class ProofChallengeSender<TRequest>(SwarmCoreWorkQueue inbox,
 
     public void Enqueue(TRequest request) => _queue.Writer.TryWrite(request);
 
-    /// <summary>Sends a challenge and returns the verdict on its response, or lack of one, for the core.</summary>
+    /// <summary>Sends a challenge and returns its outcome, even without a response, as a swarm core input.</summary>
     protected abstract Task<CoreInput> RunChallengeAsync(TRequest request, CancellationToken cancellation);
 
     protected sealed override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(

@@ -8,7 +8,7 @@ internal sealed class TimedAuditRateLimiter(TimeProvider time)
 {
     public const int Burst = 8;
 
-    /// <summary>The allowance of eight hours, because challenges arrive in three audit windows a day.</summary>
+    /// <summary>Burst limit across all peers: eight hours' worth, as audits come in three daily windows.</summary>
     public const int TotalBurst = 96;
 
     private const int MaxPeers = 4096;

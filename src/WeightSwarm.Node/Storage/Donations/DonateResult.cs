@@ -33,7 +33,7 @@ internal enum DonateOutcome
     NotWritable,
     /// <summary>The donated folder at that path is unavailable.</summary>
     Away,
-    /// <summary>The folder would be lost with the container.</summary>
+    /// <summary>The daemon runs in a container, and the folder is not on a persistent volume.</summary>
     NotOnVolume,
 }
 
@@ -47,7 +47,7 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
 
     internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");
 
-    /// <summary>Rejects a real path that would be lost with the container; null for any other.</summary>
+    /// <summary>In a container, rejects a resolved path that is not on a persistent volume; otherwise null.</summary>
     internal static DonateResult? RejectUnlessPersistent(string path) =>
         Container.ExplainNotPersistent(path) is not { } reason ? null
             : Reject(DonateOutcome.NotOnVolume, $"{reason}: {Container.SuggestVolume(path)}");
@@ -68,7 +68,7 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
         if (!status.IsWritable) warning = status.Reason;
         else if (status.UsedBytes > donation.QuotaBytes)
             warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
-                "excess will be moved to another donation or handed over first";
+                "excess will be moved to another donation or to other nodes first";
         else if (missing > 0)
             warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
                 $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +

@@ -72,7 +72,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"{ShellQuoting.Quote(donation.Path)}`; " +
         $"or, if the disk is healthy, run `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
 
-    /// <summary>Creates the fault for an old-layout donated folder whose volume lacks sparse file support.</summary>
+    /// <summary>Creates the fault for a donated folder whose layout needs sparse files that its volume lacks.</summary>
     public static DonatedFolderFault NoSparseFiles(string path) => new(
         DonatedFolderFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +

@@ -5,8 +5,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The result of looking at a donated folder. The volume is null if the folder is unavailable.
-/// <c>Generation</c> is the counter in its marker file.
+/// The result of checking whether a donated folder is usable. The volume is null if the folder is unavailable.
+/// <c>Generation</c> is the rollback detection counter in its marker file.
 /// </summary>
 internal sealed record DonatedFolderProbeResult(
     DonatedFolderState State, DonatedFolderFault? Fault, VolumeInfo? Volume, long Generation = 0);

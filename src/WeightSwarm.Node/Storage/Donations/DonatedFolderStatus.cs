@@ -43,7 +43,7 @@ internal sealed record DonatedFolderStatus(
     /// </summary>
     public long MetadataBacklogBytes { get; init; }
 
-    /// <summary>Space for recovery metadata within the quota and reserve, even while slices are refused.</summary>
+    /// <summary>Bytes free for recovery metadata, given quota and reserve, even if no slices are accepted.</summary>
     public long MetadataAvailableBytes { get; init; }
 
     /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>

@@ -12,8 +12,8 @@ public static class DonatedFolderStructure
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
     /// <summary>
-    /// Returns advice that gives the daemon access to a path in a model's save folder; null unless that is in a
-    /// donation. It covers all models there, but not the donation's other contents, which may be the owner's.
+    /// Suggests how to fix the permissions of a path in a model's folder; null if that is not in a donated folder. The
+    /// fix applies to all models there, but not to the donated folder's other contents, which may be the owner's.
     /// </summary>
     internal static string? SuggestAccess(string saveFolder, string path) =>
         Path.GetDirectoryName(saveFolder) is { } models

@@ -33,8 +33,8 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     }
 
     /// <summary>
-    /// Whether the usage may be too high, because writes that were partly on disk when it was measured have since been
-    /// added in full, and nothing is being written now.
+    /// Whether disk usage should be measured again: writes in progress during the last measurement may have been
+    /// counted twice, and nothing is being written now.
     /// </summary>
     internal bool NeedsRecount
     {

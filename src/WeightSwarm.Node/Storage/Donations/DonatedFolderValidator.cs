@@ -134,16 +134,16 @@ internal sealed class DonatedFolderValidator(
     {
         if (DonatedFolderStructure.IsDonation(path))
             return RejectNotOurs(
-                $"{path} holds donated models, but its marker is gone: {SuggestTakeOver(quotaBytes, path)}");
+                $"{path} holds donated models, but its marker file is missing: {SuggestTakeOver(quotaBytes, path)}");
         foreach (var folder in DonatedFolderStructure.ListDataFolders(path))
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
                 return RejectNotOurs(
-                    $"{folder} already exists, and no marker identifies it as this node's: choose another folder, or " +
+                    $"{folder} already exists, and is not marked as this node's: choose another folder, or " +
                     "move it away");
         return null;
     }
 
-    /// <summary>Rejects a path that leads to the very files of a known donation, as a bind mount does.</summary>
+    /// <summary>Rejects a path that is an alias of an existing donated folder, such as a bind mount.</summary>
     private DonateResult? RejectSameFolder(string path, Donation known) =>
         probe.ReadOwnId(known.Path) is not null && IdentifyMarker(path) == IdentifyMarker(known.Path)
             ? RejectOverlap(

@@ -31,7 +31,7 @@ internal sealed class DonationGenerationCounter(DonatedFolderStore store, Donati
             : status.Generation > max ? DonatedFolderAge.NewerThanDatabase : DonatedFolderAge.InStep;
     }
 
-    /// <summary>Accepts the folder's counter. Call only once the database no longer trusts any of its data.</summary>
+    /// <summary>Saves the marker file's counter as valid. First mark all of the folder's data as unverified.</summary>
     public void Accept(DonatedFolderStatus status)
     {
         var id = status.Donation.Id;
@@ -66,7 +66,7 @@ internal sealed class DonationGenerationCounter(DonatedFolderStore store, Donati
     }
 
     /// <summary>
-    /// Returns null on success. Both counter values are valid until the marker file has been written.
+    /// Returns the error, or null on success. The database accepts both old and new counter values during the write.
     /// </summary>
     private Exception? Increment(DonatedFolderStatus status)
     {

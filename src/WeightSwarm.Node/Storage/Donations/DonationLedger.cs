@@ -159,7 +159,7 @@ internal sealed class DonationLedger
         Donate(Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
     }
 
-    /// <summary>Follows the default donation to its new path if the state folder has been moved or copied.</summary>
+    /// <summary>Updates the default donated folder's path after the state folder has been moved or copied.</summary>
     public void FollowStateFolder()
     {
         var path = _rules.DefaultPath;
@@ -327,7 +327,7 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Returns the folder to donate for a path: the path itself, or the service's subfolder in it.</summary>
+    /// <summary>Returns the folder to donate: the given path, or the system service's subfolder in it.</summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
             ? existing : ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(path));
@@ -353,7 +353,7 @@ internal sealed class DonationLedger
     }
 
     private static string DescribeReplaced(Donation? replaced) => replaced is null ? ""
-        : ". The disk that was there before is forgotten; donate it at its new path to use its models again";
+        : ". The disk previously at this path is no longer registered; donate it at its new path to reuse its models";
 
     private DonateResult Create(long quota, string path, Donation? replaced)
     {
@@ -415,7 +415,7 @@ internal sealed class DonationLedger
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
             $"giving {known.Path} back: its contents will move to another donation or to other nodes",
-            isAway ? $"nothing moves while {status.Reason}. To forget the folder instead, run this command again" : "");
+            isAway ? $"no data can move: {status.Reason}. To forget the folder instead, run this command again" : "");
     }
 
     private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message) =>

@@ -4,18 +4,18 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Offers the space of a donation's cached slices to downloads that the owner adds. Thread-safe.</summary>
+/// <summary>Requests eviction of cached slices to make space for the owner's downloads. Thread-safe.</summary>
 internal sealed class ReaderCacheSpace(ReaderCacheStore store)
 {
     private readonly ConcurrentQueue<(Guid Donation, long Bytes)> _requests = new();
 
-    /// <summary>Returns the size of the cached slices in a donation, which is the most that evictions free.</summary>
+    /// <summary>Returns the size of a donated folder's cached slices: the most that eviction can free.</summary>
     public long GetBytes(Guid donation) => store.GetStoredBytes(donation);
 
-    /// <summary>Asks for evictions until a donation has this many bytes free. Repeat it until it has.</summary>
+    /// <summary>Requests evictions to leave this many bytes free. Callers repeat it until the space is free.</summary>
     public void Request(Guid donation, long bytes) => _requests.Enqueue((donation, bytes));
 
-    /// <summary>Removes the requests, and returns those that are not met yet as inputs for the swarm core.</summary>
+    /// <summary>Dequeues eviction requests, and returns a swarm core input for each that needs more space.</summary>
     public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
     {
         while (_requests.TryDequeue(out var request))

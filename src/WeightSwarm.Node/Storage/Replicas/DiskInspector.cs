@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Replicas.Repair;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Compares the database with the disks now instead of at the next interval, and waits until the data that this finds
-/// has been verified and recorded.
+/// Checks the disks against the database on demand, without waiting for the periodic check. Waits until any data that
+/// is missing from the database has been verified and recorded.
 /// </summary>
 internal sealed class DiskInspector(
     ReplicaWorkQueue queue, ReplicaTable table, NodeStore store, DonationLedger ledger, ReplicaStatePoller poller,

@@ -67,8 +67,8 @@ internal sealed partial class DonatedSpaceReturnManager(
     }
 
     /// <summary>
-    /// Whether a donation's usage can be acted on. A folder that was copied with its holes filled or its hard links
-    /// expanded seems too large until the first scan and deduplication have finished.
+    /// Whether a donated folder's disk usage is reliable enough to enforce its quota. Copying a folder can expand its
+    /// sparse files and hard links, which inflates the usage until the first scan and deduplication have finished.
     /// </summary>
     public bool IsMeasured(DonatedFolderStatus status)
     {
@@ -175,7 +175,7 @@ internal sealed partial class DonatedSpaceReturnManager(
             || !folder.Scan.IsPending
             && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
 
-    /// <summary>Returns the replica in the owner's own folder if it has all of this folder's slices, or null.</summary>
+    /// <summary>Returns the replica served from the owner's files if it has all the folder's slices, or null.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
             && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;

@@ -3,9 +3,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Keeps the cost of polling an idle node from growing with its models. A poll visits every model, so while nothing is
-/// happening only one in several runs: every second one at 400 models, and every tenth from 2,000. A change in a
-/// donation is never delayed.
+/// Skips polls on an idle node, because each poll visits every model. One poll in two runs at 400 models, and one in
+/// ten at 2,000 or more. A poll is never skipped after a donated folder's status has changed.
 /// </summary>
 internal sealed class IdlePollThrottle
 {

@@ -124,7 +124,7 @@ internal sealed partial class ReplicaReconciler(
             isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>Whether a model is loaded or waits for a disk. One that stops being either is loaded again.</summary>
+    /// <summary>Whether a model is loaded or waiting for an unavailable folder. If neither, it is reloaded.</summary>
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 

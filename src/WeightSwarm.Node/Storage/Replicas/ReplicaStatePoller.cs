@@ -97,7 +97,7 @@ internal sealed class ReplicaStatePoller(
         if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
     }
 
-    /// <summary>Requests free space, empties the trash, then removes folders that the owner took back.</summary>
+    /// <summary>Plans how to free space, deletes expired trash, and unregisters folders the owner took back.</summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

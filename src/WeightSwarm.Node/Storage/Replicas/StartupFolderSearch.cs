@@ -5,8 +5,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Searches the folders for unrecorded replicas once a new swarm core knows the catalogue, and then lets it fetch.
-/// After the loss of the database, those replicas can be recognised only from the catalogue, and the planner would
+/// Holds back fetches at startup until the catalogue has arrived and the disks have been searched for replicas that the
+/// database lacks. After a database loss, only the catalogue can identify those replicas, and the planner would
 /// otherwise fetch them again.
 /// </summary>
 internal sealed class StartupFolderSearch(

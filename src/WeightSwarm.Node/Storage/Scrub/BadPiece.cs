@@ -21,9 +21,9 @@ public enum PieceFault
     /// <summary>Read access is denied.</summary>
     AccessDenied,
 
-    /// <summary>The file could not be opened for lack of file descriptors, which says nothing about it.</summary>
+    /// <summary>The file could not be opened for lack of file descriptors; the piece may be intact.</summary>
     TooManyOpenFiles,
-    /// <summary>The model's stored .torrent could not be read, which says nothing about the piece.</summary>
+    /// <summary>The expected hash could not be read from the stored .torrent; the piece may be intact.</summary>
     NoHash,
 }
 

@@ -6,14 +6,14 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal static class FileSizeCheck
 {
     /// <summary>
-    /// Largest number of files that are checked every minute. So few inodes stay in the kernel's cache, whereas more
-    /// might have to be read from a sleeping disk.
+    /// Maximum number of files checked every minute. Small enough that their inodes stay in the kernel's cache, so that
+    /// the check does not wake a sleeping disk.
     /// </summary>
     public const int MaxFrequentFiles = 1_000;
 
     /// <summary>
-    /// Selects up to <see cref="MaxFrequentFiles"/> held files: one of each model, with the donations taking turns,
-    /// then a second, and so on. The same models always yield the same files, which keeps their inodes cached.
+    /// Samples up to <see cref="MaxFrequentFiles"/> stored files, round-robin across donated folders and models. The
+    /// same models always yield the same files, which keeps their inodes cached.
     /// </summary>
     public static List<(StoredModelSnapshot Model, ModelDiskFile File)> SelectSample(
         IEnumerable<StoredModelSnapshot> models) =>

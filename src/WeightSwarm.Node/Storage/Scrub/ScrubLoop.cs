@@ -12,9 +12,9 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
-/// Re-reads all held data on schedule and reports corruption. The day's share is read in one run, which starts with
-/// this node's round of audits. One piece is read at a time, and volumes take turns. Routine reads have idle priority;
-/// urgent ones do not, or a busy machine would keep a withdrawn slice out of service.
+/// Re-reads all stored data on schedule and reports corruption. Slices that are due are read in one daily run, which
+/// starts with this node's audit round. One piece is read at a time, round-robin across volumes. Routine reads have
+/// idle I/O priority; urgent ones do not, or a busy machine would keep a suspect slice out of service.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
@@ -72,8 +72,8 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Refreshes the list of slices to read, and reports missing and truncated files. While nothing changes between two
-    /// daily runs, this leaves the database alone and checks only a sample of the files, unless one of those is absent.
+    /// Refreshes the list of slices to scrub, and reports missing and truncated files. Between daily runs, it queries
+    /// the database only after a change, and checks all files only if one in a sample is missing.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, Timings timings)
     {
@@ -96,7 +96,7 @@ internal sealed partial class ScrubLoop(
             runMs, timings);
     }
 
-    /// <summary>Whether a model was loaded since the last survey. Each loading creates a new layout.</summary>
+    /// <summary>Whether a model was loaded since the last check: each load creates a new file layout object.</summary>
     private bool IsNew(StoredModelSnapshot model) =>
         !ReferenceEquals(_surveyed.GetValueOrDefault(model.Key)?.Files, model.Files);
 
@@ -127,7 +127,7 @@ internal sealed partial class ScrubLoop(
         return models;
     }
 
-    /// <summary>Identifies a folder's volume. Cached until the next run, so that idle disks are left alone.</summary>
+    /// <summary>Identifies a folder's volume. Cached until the next daily run, so as not to wake idle disks.</summary>
     private string GetVolume(string folder) => _volumes.TryGetValue(folder, out var volume) ? volume
         : _volumes[folder] = LinuxFiles.Stat(folder, followLinks: true, out _)?.Device.ToString(
             CultureInfo.InvariantCulture) ?? folder;

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal static class ScrubSchedule
 {
-    /// <summary>Lowest limit on the read rate of a volume with faults, in bytes per second.</summary>
+    /// <summary>Lower bound for the scrub rate limit on a volume with recent faults, in bytes per second.</summary>
     public const long MinSuspectRate = 4_000_000;
 
     /// <summary>The pause after a read, as a multiple of its duration.</summary>
@@ -46,9 +46,9 @@ internal static class ScrubSchedule
     }
 
     /// <summary>
-    /// Returns when a slice was due if it is to be read now, and otherwise null. A daily run, which started at
-    /// <paramref name="runMs"/>, reads what was due by then; a run that was missed is thus made up for as soon as
-    /// possible. Slices of unknown age and those on a volume with faults do not wait. Times are Unix milliseconds.
+    /// Returns a slice's due time if it should be scrubbed now, otherwise null. Normally it must have been due by
+    /// <paramref name="runMs"/>, the start of the latest daily run, even if that run was missed. Slices of unknown age
+    /// and those on a volume with faults do not wait for a daily run. Times are Unix milliseconds.
     /// </summary>
     public static long? GetDueMsIfReady(ScrubItem item, long periodMs, long runMs, long nowMs, bool suspect)
     {

@@ -13,8 +13,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Loads a model from all of its folders in donations. The slices in folders that cannot be used now are reported as
-/// away: the network counts them like those of an offline node, never as lost.
+/// Loads a model from all donated folders that have part of it. Slices in unusable folders are reported as temporarily
+/// unavailable ("away"): the network counts them like those of an offline node, not as lost.
 /// </summary>
 internal sealed partial class DonatedReplicaLoader(
     NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmCoreWorkQueue inbox,
@@ -156,7 +156,7 @@ internal sealed partial class DonatedReplicaLoader(
         return null;
     }
 
-    /// <summary>Assigns each slice to the folder that has the best record of it.</summary>
+    /// <summary>Assigns each slice to a folder, preferring verified, then trashed, suspect and partial data.</summary>
     private LocalReplica CreateReplica(ValidatedModelMetadata content, List<OpenedFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.

@@ -21,7 +21,7 @@ internal sealed class OriginFallbackManager(
     // The catalogue that _usable was derived from; default if it must be derived again.
     private ImmutableArray<ModelReplicationSnapshot> _models;
 
-    /// <summary>Forgets which download origins were reported to the core, once it is replaced.</summary>
+    /// <summary>Clears the record of download origins reported to the swarm core, after that is replaced.</summary>
     public void Reset() => (_usable, _models) = ([], default);
 
     /// <summary>

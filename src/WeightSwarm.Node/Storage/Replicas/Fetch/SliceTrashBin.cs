@@ -34,8 +34,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes a cached slice without a stay in the trash, where its proof would go stale. Does nothing if the slice is
-    /// being moved or its folder cannot be written to.
+    /// Deletes a cached slice immediately, because a peer's proof of having another copy would go stale during the
+    /// trash retention period. Does nothing if the slice is being moved or its folder is not writable.
     /// </summary>
     public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -132,8 +132,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Returns a catalogued model's slices that no other online node is known to store. The replicas that justified a
-    /// release may have been lost since, for example while this disk was unplugged, so such trash does not expire.
+    /// Returns a catalogued model's slices that no other online node is known to store. These do not expire from the
+    /// trash: the other replicas may have been lost after trashing, for example while this disk was unplugged.
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty : await inbox.QueryAsync(
@@ -170,7 +170,7 @@ internal sealed partial class SliceTrashBin(
         "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
 
-    [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}, which another holder proved")]
+    [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}; a peer proved it has a copy")]
     private partial void LogEvicted(string model, int slice);
 
     [LoggerMessage(2062, LogLevel.Information, "{Model}: restored slice {Slice} from the trash")]

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed class FolderScanState
 {
     /// <summary>
-    /// Whether the database may know nothing about the folder's contents (its <c>Scan</c> flag is set), so that
-    /// hard-linked files are searched too.
+    /// Whether the folder has <c>ModelFolderFlag.Scan</c> set, meaning that the database may list none of its contents.
+    /// Hard-linked files are then scanned too.
     /// </summary>
     public bool IsFlagged { get; set; }
 
@@ -19,22 +19,22 @@ internal sealed class FolderScanState
 
     public bool IsRunning { get; set; }
 
-    /// <summary>Whether the running scan was requested, and so is more than a comparison of fingerprints.</summary>
+    /// <summary>Whether the running scan was explicitly requested, rather than a periodic check for changes.</summary>
     public bool IsRunningOnRequest { get; set; }
 
     /// <summary>Whether a requested scan has yet to finish.</summary>
     public bool IsPending => IsRequested || IsRunning && IsRunningOnRequest;
 
-    /// <summary>When the fingerprint was last compared, in monotonic milliseconds.</summary>
+    /// <summary>When the folder was last checked for changes, in monotonic milliseconds.</summary>
     public long StartedMs { get; set; }
 
     /// <summary>The number of times that the daemon deleted or moved data here, which invalidates a scan.</summary>
     public int Changes { get; set; }
 
-    /// <summary>The fingerprint at the last comparison.</summary>
+    /// <summary>The fingerprint of the folder's file metadata at the last check for changes.</summary>
     public long? Seen { get; set; }
 
-    /// <summary>The fingerprint and the model's stored slices at the last scan.</summary>
+    /// <summary>The fingerprint of the folder's file metadata, and the stored slices, at the last scan.</summary>
     public (long Fingerprint, SliceSet Stored)? Scanned { get; set; }
 
     /// <summary>The slices that the last scan found to have some data but not all.</summary>

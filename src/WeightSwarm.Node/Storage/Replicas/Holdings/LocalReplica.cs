@@ -115,7 +115,7 @@ internal sealed class LocalReplica(
     /// </summary>
     public HashSet<int> SuspectViaSharedFile { get; } = [];
 
-    /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
+    /// <summary>Whether the model has been deduplicated against other models since its last slice arrived.</summary>
     public bool IsDeduplicated { get; set; }
 
     public SliceSet Held => slices.GetSlices(SliceState.Held);
@@ -142,7 +142,7 @@ internal sealed class LocalReplica(
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
 
-    /// <summary>Whether the model has no fetch to drive, and its v1 torrent and web seed are up to date.</summary>
+    /// <summary>Whether no fetch is running, no web seed is attached, and the v1 torrent is up to date.</summary>
     public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
 
     /// <summary>
@@ -207,8 +207,8 @@ internal sealed class LocalReplica(
     }
 
     /// <summary>
-    /// Whether nothing is stored in, or may be written to, a slice's range in a folder. Other threads must hold
-    /// <see cref="WriteLock"/>.
+    /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move can
+    /// write to it. Callers outside the replica loop must hold <see cref="WriteLock"/>.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
         && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));

@@ -44,10 +44,10 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// </summary>
     public SliceSet Duplicates { get; set; } = SliceSet.Empty;
 
-    /// <summary>The partial slices whose pieces have been copied to the folder that they are assigned to.</summary>
+    /// <summary>Incomplete slices whose pieces were already copied from here to the slice's assigned folder.</summary>
     public HashSet<int> Joined { get; } = [];
 
-    /// <summary>Deleted slices whose bytes could not be freed, and which must not be adopted again.</summary>
+    /// <summary>Deleted slices whose bytes could not be freed. A folder scan must not restore them.</summary>
     public HashSet<int> Unfreed { get; } = [];
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
 
     public FolderScanState Scan { get; } = new();
 
-    /// <summary>Whether this is the folder in a donation and nothing about that donation's disk has changed.</summary>
+    /// <summary>Whether the donated folder is available, with its path, volume and writability unchanged.</summary>
     public bool Matches(DonatedFolderStatus? status) => status is { State: not DonatedFolderState.Away }
         && (status.Volume, status.IsWritable) == (Volume, IsWritable)
         && IsIn(status.Donation.Path);

@@ -5,9 +5,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// A problem with replicas on this machine. The text names the item and the value. Text and remedy are sentences
+/// A problem with replicas on this machine. The text states what is affected and how. Text and remedy are sentences
 /// without a full stop, with commands in backticks. The model is null unless the warning is about one model.
-/// <c>IsResolved</c>, if given, tells whether the cause has gone.
+/// <c>IsResolved</c>, if given, returns whether the cause has gone.
 /// </summary>
 internal sealed record ReplicaWarning(
     ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);

@@ -90,7 +90,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
     public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
 
-    /// <summary>Queues the deletion of a cached slice, after another holder has proved it.</summary>
+    /// <summary>Queues the deletion of a cached slice, after another node has proved that it has a copy.</summary>
     public void Evict(Hash256 model, int slice) => Post(new EvictSlice(model, slice, NextSequence()));
 
     /// <summary>

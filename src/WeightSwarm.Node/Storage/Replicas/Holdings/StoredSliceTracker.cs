@@ -23,7 +23,7 @@ internal sealed partial class StoredSliceTracker(
     // The slices that each model is advertised with, but that cannot be served now.
     private readonly Dictionary<Hash256, SliceSet> _away = [];
 
-    /// <summary>The bytes in each donation that are promised to moves, and so are not offered to the planner.</summary>
+    /// <summary>Bytes per donated folder set aside for incoming slice moves, and so not offered for fetches.</summary>
     public IReadOnlyDictionary<Guid, long> PlannedMoveBytes { get; set; } = new Dictionary<Guid, long>();
 
     /// <summary>Records a durably stored slice, then advertises it.</summary>
@@ -137,10 +137,10 @@ internal sealed partial class StoredSliceTracker(
         inbox.Post(new CoreInput.SlicesHeld(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
-    /// <summary>Tells the swarm core that the owner added a model, which is therefore no longer just cached.</summary>
+    /// <summary>Notifies the swarm core that the owner added a model, so its cached slices become replicas.</summary>
     public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
 
-    /// <summary>Ends an eviction. A slice that is still on disk becomes a holding.</summary>
+    /// <summary>Reports the end of a cache eviction. If the slice was not deleted, it becomes a replica.</summary>
     public void PublishEvictionEnded(Hash256 model, int slice)
     {
         if (table.GetSliceState(model, slice).Held) PublishHeld(table.Models[model]);
@@ -166,8 +166,8 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Reports the slices of a model that are recorded but cannot be served now, replacing the previous set. Slices of
-    /// that set which are neither away nor <paramref name="held"/> any more are reported as lost.
+    /// Replaces the reported set of a model's temporarily unavailable slices with <paramref name="away"/>. Slices that
+    /// leave the set are reported as lost unless they are in <paramref name="held"/>.
     /// </summary>
     public async Task PublishAwayAsync(
         Entry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)
@@ -181,7 +181,7 @@ internal sealed partial class StoredSliceTracker(
 
     public SliceSet GetAway(Hash256 model) => _away.GetValueOrDefault(model, SliceSet.Empty);
 
-    /// <summary>Reports some of a model's away slices as lost.</summary>
+    /// <summary>Reports some of a model's temporarily unavailable slices as permanently lost.</summary>
     public void GiveUpAway(Hash256 model, SliceSet slices)
     {
         PublishLost(model, slices.Slices);

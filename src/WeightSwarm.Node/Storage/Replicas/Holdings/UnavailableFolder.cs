@@ -2,7 +2,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A model's folder in a donation that could not be loaded. Its records are kept until it can be.</summary>
+/// <summary>A model folder in donated space that failed to load. Its database rows are kept for a retry.</summary>
 /// <param name="Key">The model and the folder's path.</param>
 /// <param name="Donation">The donation's id.</param>
 /// <param name="UnreadablePath">A file that this process may not read; null if the whole donation was

@@ -20,7 +20,7 @@ internal sealed partial class ChangedFileVerifier(
     private readonly Dictionary<LocalModelKey, Dictionary<string, InPlaceFileStamp>> _different = [];
     private Task _last = Task.CompletedTask;
 
-    /// <summary>The stamps, from before reading, of the files that match the model and of those that do not.</summary>
+    /// <summary>The files that passed and failed verification, each with its metadata from before the read.</summary>
     internal sealed record Completed(
         LocalModelKey Key, string Model, List<InPlaceFileStamp> Same, List<InPlaceFileStamp> Different)
         : ReplicaWorkQueue.Work;
@@ -31,11 +31,11 @@ internal sealed partial class ChangedFileVerifier(
     public bool IsUndecided(LocalModelKey key, FileChange change) =>
         change.SameSizeStamp is { } stamp && _different.GetValueOrDefault(key)?.GetValueOrDefault(stamp.Path) != stamp;
 
-    /// <summary>Forgets earlier verdicts about a folder, so that its changed files are read again.</summary>
+    /// <summary>Clears a folder's cached verification failures, so that its changed files are read again.</summary>
     public void Reset(LocalModelKey key) => _different.Remove(key);
 
     /// <summary>
-    /// Starts reading the undecided files, unless a read of that folder is running. One folder at a time.
+    /// Starts verifying the changed files that may be intact, unless already started. Folders are read one at a time.
     /// </summary>
     public void Start(
         ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)
@@ -56,7 +56,7 @@ internal sealed partial class ChangedFileVerifier(
         }
     }
 
-    /// <summary>Stores the new stamps of the files that are unchanged.</summary>
+    /// <summary>Stores the new timestamps and inode numbers of the files whose contents are unchanged.</summary>
     public void OnCompleted(Completed completed)
     {
         var key = completed.Key;

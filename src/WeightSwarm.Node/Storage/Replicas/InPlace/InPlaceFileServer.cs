@@ -99,9 +99,7 @@ internal sealed partial class InPlaceFileServer(
     public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
         CheckAsync(key, rereadsDamaged: false, stopping);
 
-    /// <summary>
-    /// Like <see cref="CheckAsync(LocalModelKey, CancellationToken)"/>, but distrusts earlier verdicts.
-    /// </summary>
+    /// <summary>Checks the owner's files for changes, and also re-reads those that failed earlier.</summary>
     public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
     {
         verifier.Reset(key);
@@ -185,8 +183,8 @@ internal sealed partial class InPlaceFileServer(
     }
 
     /// <summary>
-    /// Warns of changed files, and starts reading those that may have only a new timestamp. Until that is known, their
-    /// slices are reported as away instead of lost. Returns those slices.
+    /// Warns of changed files, and starts verifying those that may have only a new timestamp. Meanwhile, their slices
+    /// are reported as temporarily unavailable instead of lost. Returns those slices.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
         ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,

@@ -83,8 +83,8 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>
-    /// Describes a model's folder in an available donation. Records its file layout in the folder if that can no longer
-    /// be derived from the catalogue entry.
+    /// Opens a model's folder in an available donated folder. If its files are split per slice and the slice size has
+    /// changed, writes the original size to the folder, since the catalogue entry no longer gives it.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)

@@ -4,14 +4,14 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 
 /// <summary>
-/// Frees the space of absent slices that a copy tool has filled with zeros, as <c>rsync -a</c> and <c>tar</c> do. A
-/// block is punched only right after it was read as all zeros, so no file's contents ever change.
+/// Restores the holes in sparse files that a copy tool such as <c>rsync -a</c> or <c>tar</c> has filled with zeros. A
+/// block is deallocated only right after it was read as all zeros, so no file's contents ever change.
 /// </summary>
 internal static class FilledHolePuncher
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>Punches the zero blocks of a range that looks filled, and returns the number of bytes freed.</summary>
+    /// <summary>Deallocates zero blocks in a range that seems to be a former hole; returns the bytes freed.</summary>
     /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
     /// <param name="isKnownIncomplete">Whether the slice failed verification. If not, a range that starts with real
     /// data is probably complete, and is not read.</param>

@@ -37,20 +37,20 @@ internal sealed class FolderScan
 
     public ReplicaFolder Folder { get; }
 
-    /// <summary>The value of <see cref="FolderScanState.Changes"/> at the start.</summary>
+    /// <summary>The folder's count of deletions and moves when the scan started, to detect a stale result.</summary>
     public int Changes { get; }
 
-    /// <summary>The slices that were stored in any of the model's folders at the start.</summary>
+    /// <summary>The slices that were stored in any of the model's folders when the scan started.</summary>
     public SliceSet Stored { get; }
 
-    /// <summary>The slices whose ranges in this folder the database does not account for.</summary>
+    /// <summary>The slices to search for: those that the database does not list in this folder.</summary>
     public SliceSet Candidates { get; }
 
     public long ReadFingerprint() => ModelFolderInspector.GetFingerprint(_model);
 
     public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
 
-    /// <summary>Verifies the given slices, and punches filled holes. Stops early if the model is unloaded.</summary>
+    /// <summary>Verifies slices and deallocates unused zero blocks. Stops early if the model is unloaded.</summary>
     public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
     {
         var (intact, incomplete, elsewhere, freed) = (new List<int>(), new List<int>(), new List<int>(), 0L);

@@ -48,8 +48,8 @@ internal sealed partial class UnrecordedSliceScanner(
     }
 
     /// <summary>
-    /// Returns the slices that have data in a folder which no scan has shown to be incomplete. That data must not be
-    /// deleted.
+    /// Returns the slices that have data in a folder, are not in the database, and may be complete because no scan has
+    /// shown otherwise. That data must not be deleted.
     /// </summary>
     /// <exception cref="IOException">The folder cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>

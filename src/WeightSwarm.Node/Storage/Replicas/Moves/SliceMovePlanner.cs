@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Guid Target, List<int> Slices);
 
 /// <summary>
-/// Satisfies requests to free space in a donation from this node's other donations, as far as they have room. One
-/// instance plans one round, so that no space is promised twice.
+/// Plans how to free space in a donated folder by moving slices to this node's other donated folders, as far as they
+/// fit. Use one instance for a whole planning round, so that no free space is allocated twice.
 /// </summary>
 internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs)
 {
@@ -27,7 +27,7 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
     /// <summary>The bytes that the planned moves will write to each donation.</summary>
     public Dictionary<Guid, long> PlannedBytes { get; } = [];
 
-    /// <summary>Plans moves out of a donation, and returns the part of the request that only peers can meet.</summary>
+    /// <summary>Plans moves out of a donated folder; returns a request for the space still to be freed.</summary>
     /// <param name="source">The donation.</param>
     /// <param name="demand">The request; it may list duplicates, which the result does not.</param>
     /// <param name="useOtherDonations">False if the whole node is being emptied.</param>

@@ -32,13 +32,11 @@ internal sealed partial class SliceMover(
 
     private Batch? _running;
 
-    /// <summary>Slices on their way from one folder to another, with the space that is reserved for them.</summary>
+    /// <summary>Slices being moved from one folder to another, with the space that is reserved for them.</summary>
     internal sealed record Batch(
         LocalReplica Replica, ReplicaFolder Source, ReplicaFolder Target, SliceSet Slices, SpaceReservation? Space);
 
-    /// <summary>
-    /// The end of a batch: the slices now verified in the target, and what stopped the rest, if anything.
-    /// </summary>
+    /// <summary>The result of a move: the slices verified in the target, and any corrupt slice or error.</summary>
     internal sealed record Completed(Batch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
         : ReplicaWorkQueue.Work;
 
@@ -94,8 +92,8 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>
-    /// Lists the slices that have parts in several folders, as after a change of the slice size. Copying the parts
-    /// together lets the next scan adopt them. Each is tried once.
+    /// Lists moves that gather the pieces of slices spread over several folders, as after a slice size change. The next
+    /// scan can then find those slices complete. Each move is tried once.
     /// </summary>
     private IEnumerable<SliceMove> FindSplitSlices() =>
         from replica in table.Models.Values
@@ -143,7 +141,7 @@ internal sealed partial class SliceMover(
         }
     }
 
-    /// <summary>Leaves a folder's slices to other nodes for a while.</summary>
+    /// <summary>Delays further moves out of the source folder. Meanwhile, its slices can only go to peers.</summary>
     private Batch? Postpone(SliceMove move)
     {
         move.Source.RetryAtMs = clock.Now.MonotonicMs + RetryMs;

@@ -10,13 +10,13 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Lets this node's other disks replace the slices of a disk that has been absent for longer than the network waits.
-/// While they are reported as away, the planner does not fetch them again. Their files are adopted if the disk returns.
+/// Reports the slices of a disk that has been missing for longer than the network's grace period as lost, so that the
+/// planner can fetch them again to this node's other disks. The old files are reused if the disk returns.
 /// </summary>
 internal sealed class AbsentSliceReplacer(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
-    /// <summary>Gives up on the absent slices that a peer can supply and that fit in an available donation.</summary>
+    /// <summary>Reports unavailable slices as lost if a peer has them and they fit in the free donated space.</summary>
     public async Task UpdateAsync(
         ImmutableArray<DonatedFolderStatus> donations, Timings timings, CancellationToken stopping)
     {

@@ -4,8 +4,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Follows damage across slice boundaries. A replaced file or a bad run of sectors does not end where a slice does.
-/// Finding the rest only at the next scrub would keep a bad slice advertised, and would interrupt the first repair.
+/// Checks whether corruption extends into neighbouring slices, as a replaced file or a run of bad sectors can. Finding
+/// that only at the next scrub would keep a bad slice advertised, and would interrupt the first repair.
 /// </summary>
 internal sealed class AdjacentDamageFinder(Func<IScrubReader> readers, StoredSliceTracker holdings)
 {

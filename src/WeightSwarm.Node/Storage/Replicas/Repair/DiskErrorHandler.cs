@@ -73,7 +73,7 @@ internal sealed partial class DiskErrorHandler(
         holdings.PublishFailed(replica.Entry.ModelId, slice);
     }
 
-    /// <summary>Returns the folders in which the engine may have been using a file. It does not say which.</summary>
+    /// <summary>Returns the folders where a file error may have occurred; the engine does not report which.</summary>
     private static List<ReplicaFolder> FindSuspectFolders(LocalReplica replica, List<int> slices, bool isWrite)
     {
         var used = slices.Where(slice => isWrite

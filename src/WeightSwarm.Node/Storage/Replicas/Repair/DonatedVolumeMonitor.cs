@@ -77,8 +77,9 @@ internal sealed partial class DonatedVolumeMonitor(
     }
 
     /// <summary>
-    /// Handles a disk and a database that are from different times. A verified slice may be missing or corrupt, and a
-    /// trashed one may be the last copy. All are verified again before they are advertised, and none is deleted.
+    /// Re-verifies a donated folder after it or the database was rolled back. A slice recorded as verified may be
+    /// missing or corrupt, and a trashed one may be the last copy. None is deleted, or advertised before it is
+    /// verified.
     /// </summary>
     private async Task ReverifyAsync(DonatedFolderStatus status, DonatedFolderAge age, CancellationToken stopping)
     {
@@ -101,7 +102,7 @@ internal sealed partial class DonatedVolumeMonitor(
         LogOutOfStep(reason);
         warnings.Set(
             new ReplicaWarnings.ReverifyingSubject(donation.Path),
-            $"Copies do not count until they have been verified again: {reason}",
+            $"Some copies on this node are not counted until they have been verified again: {reason}",
             "This happens in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)
                 .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
@@ -117,6 +118,7 @@ internal sealed partial class DonatedVolumeMonitor(
     private partial void LogOutOfStep(string reason);
 
     [LoggerMessage(2099, LogLevel.Warning,
-        "the deadline of {Folder} passed while it was away, and is cancelled; its copies are handed over first")]
+        "Cancelled the deletion deadline of {Folder}, which passed while the folder was unavailable; its data is " +
+        "kept until it has been copied elsewhere")]
     private partial void LogDeadlineCancelled(string folder);
 }

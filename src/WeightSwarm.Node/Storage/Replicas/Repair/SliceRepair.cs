@@ -51,8 +51,8 @@ internal sealed partial class SliceRepair(
     }
 
     /// <summary>
-    /// Handles a slice that this node could not prove to a peer. The database was wrong about it, and may be wrong
-    /// about the rest of the disk, so that is read again too.
+    /// Marks a local slice for re-verification after it failed a peer's audit. Other data in the same folder may be
+    /// damaged too, so a scrub of it is requested.
     /// </summary>
     public async Task OnAuditFailedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
@@ -165,7 +165,7 @@ internal sealed partial class SliceRepair(
         return true;
     }
 
-    /// <summary>Leaves a damaged slice to the planner. Its intact pieces are kept if no peer has the slice.</summary>
+    /// <summary>Reports a failed repair to the planner. Keeps the intact pieces if no peer has the slice.</summary>
     private async Task GiveUpAsync(
         LocalReplica replica, ReplicaFolder folder, SliceVerificationResult finding, CancellationToken stopping)
     {
