@@ -49,7 +49,7 @@ public static class SpdxLicenceValidator
         var opens = word == "(";
         if (state.ExpectsLicence != (opens || (!isOperator && word != ")")))
             return Fail($"found '{word}' where {(state.ExpectsLicence ? "a licence" : "AND, OR or WITH")} is expected");
-        if (opens && state.ExpectsException) return Fail("found '(' where an exception is expected");
+        if (opens && state.ExpectsException) return Fail("found '(' where an SPDX exception is expected");
         state.Depth += opens ? 1 : word == ")" ? -1 : 0;
         if (state.Depth < 0) return Fail("')' has no matching '('");
         var spelled = opens || word == ")" ? word : isOperator ? word.ToUpperInvariant() : null;

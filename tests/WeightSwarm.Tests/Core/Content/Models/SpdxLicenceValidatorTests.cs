@@ -50,7 +50,7 @@ public sealed class SpdxLicenceValidatorTests
     [InlineData("MIT)", "has no matching '('")]
     [InlineData("()", "found ')' where a licence")]
     [InlineData("(MIT) WITH Classpath-exception-2.0", "WITH must follow a licence")]
-    [InlineData("MIT WITH (MIT)", "found '(' where an exception")]
+    [InlineData("MIT WITH (MIT)", "found '(' where an SPDX exception")]
     [InlineData("MIT WITH MIT", "not an SPDX exception")]
     public void Check_InvalidExpression_ReportsReason(string text, string expectedReason)
     {
