@@ -143,7 +143,7 @@ public sealed record TorrentEngineOptions
     /// down; the engine polls it. <see cref="Listen"/> must then be an IPv4 loopback address: the engine listens on
     /// that and, with the same port, on the interface. TCP to 127.0.0.0/8 always works.
     /// </summary>
-    public Func<BoundInterface?>? FindInterface { get; init; }
+    public Func<BoundNetworkInterface?>? FindInterface { get; init; }
     /// <summary>
     /// The outside port that the owner forwards to the listen port. It overrides the router's mapping in
     /// <see cref="ITorrentEngine.GetExternalPort"/>, and <see cref="ITorrentEngine.AnnounceAsync"/> announces it.
@@ -199,7 +199,7 @@ public sealed record TorrentSpec
     /// Replaces <see cref="Metainfo"/>, so that the torrent needs memory only while it is in use. No
     /// <see cref="PieceVerified"/> is raised for its <see cref="VerifiedPieces"/>.
     /// </summary>
-    public StoredTorrent? Stored { get; init; }
+    public OnDiskMetainfo? Stored { get; init; }
     /// <summary>
     /// Whether a <see cref="Stored"/> torrent that wants no piece is added without reading it or looking at its files.
     /// The caller has checked that the files with <see cref="VerifiedPieces"/> exist.

@@ -19,11 +19,11 @@ public sealed class LibtorrentEngine : ITorrentEngine
 
     private readonly NativeTorrentSession _session;
     private readonly OutgoingUtpSwitch _utp;
-    private readonly InterfaceBinder? _binder;
+    private readonly NetworkInterfaceBinder? _binder;
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
-    private readonly OnDemandTorrents _onDemand;
-    private readonly LibtorrentSessionReplies _replies = new();
+    private readonly TorrentLoadScheduler _onDemand;
+    private readonly SessionAlertHandler _replies = new();
     private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events;
     private readonly LibtorrentAlertReader _reader;
@@ -33,10 +33,10 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         _events = Channel.CreateUnbounded<TorrentEvent>();
-        (_session, _utp, _binder) = InterfaceBinder.CreateSession(options);
+        (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
-        _onDemand = new OnDemandTorrents(_session, _torrents, _utp, options.Memory);
+        _onDemand = new TorrentLoadScheduler(_session, _torrents, _utp, options.Memory);
         _network = new DhtAndPortMappingClient(_session, _replies, options);
         _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _onDemand, _events);
         _reader.Start();
@@ -293,7 +293,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     // Returns null if the torrent is unknown or is removed during the call.
-    private Task<T?> QueryTorrentAsync<T>(string key, Func<ManagedTorrent, T> query, CancellationToken cancellation)
+    private Task<T?> QueryTorrentAsync<T>(string key, Func<RegisteredTorrent, T> query, CancellationToken cancellation)
         where T : class => RunAsync(() =>
     {
         if (_torrents.FindByKey(key) is not { } torrent)

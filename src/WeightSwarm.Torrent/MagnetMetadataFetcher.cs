@@ -19,7 +19,7 @@ public static class MagnetMetadataFetcher
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(peers);
-        var created = InterfaceBinder.CreateSession(options);
+        var created = NetworkInterfaceBinder.CreateSession(options);
         using var session = created.Session;
         using var binder = created.Binder;
         var torrent = session.AddMagnet(tag: 1, magnet);

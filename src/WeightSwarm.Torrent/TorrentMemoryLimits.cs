@@ -1,7 +1,7 @@
 namespace WeightSwarm.Torrent;
 
 /// <summary>
-/// Limits that control when the engine loads and unloads a <see cref="StoredTorrent"/>. Sizes are the estimated memory
+/// Limits that control when the engine loads and unloads a <see cref="OnDiskMetainfo"/>. Sizes are the estimated memory
 /// of loaded torrents, about 80 bytes per piece, excluding the Merkle trees of downloads. Immutable.
 /// </summary>
 public sealed record TorrentMemoryLimits

@@ -71,12 +71,12 @@ internal sealed class CommandLine
 
     /// <summary>Sets a command's action, which reads the options, runs the command and reports errors.</summary>
     public void Bind<TOptions>(
-        Command command, Func<ParseResult, TOptions> options, Func<TOptions, Session, Task<ExitCode>> run) =>
+        Command command, Func<ParseResult, TOptions> options, Func<TOptions, CliSession, Task<ExitCode>> run) =>
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
             var terminal = _terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
-            var session = new Session(
+            var session = new CliSession(
                 terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
             {
@@ -102,10 +102,10 @@ internal sealed class CommandLine
             }
         });
 
-    private SuggestedCommands CreateSuggestedCommands(string? state, bool json) =>
+    private SuggestedCommandRewriter CreateSuggestedCommands(string? state, bool json) =>
         new(word => _commands.CreateNamed([word]).Any())
         {
-            UsesSudo = !json && Session.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
+            UsesSudo = !json && CliSession.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
             ProgramPath = !json && _terminal.ErrorIsTerminal ? _terminal.FindProgramPath() : null,
             State = string.IsNullOrEmpty(state) ? null : Path.GetFullPath(state),
             StateFromEnvironment = !json && _terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named

@@ -35,7 +35,7 @@ internal sealed record Terminal
     public Func<string?> FindProgramPath { get; init; } = () => null;
 
     /// <summary>Adds sudo, <c>--state</c> and so on to commands suggested in messages; null disables that.</summary>
-    public SuggestedCommands? Commands { get; init; }
+    public SuggestedCommandRewriter? Commands { get; init; }
 
     /// <summary>Whether colour is disabled by a non-empty NO_COLOR variable (https://no-color.org).</summary>
     public bool NoColour => !string.IsNullOrEmpty(Environment("NO_COLOR")) || Environment("TERM") == "dumb";

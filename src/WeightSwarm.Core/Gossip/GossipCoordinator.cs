@@ -28,7 +28,7 @@ internal sealed class GossipCoordinator
     private readonly IdleStreamFinder _idle;
     private readonly PlumtreeBroadcaster _broadcast;
     private readonly GossipNeighbourManager _overlay;
-    private readonly ReconnectPeerTracker _anchors;
+    private readonly AnchorPeerTracker _anchors;
     private readonly PeerDialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
@@ -50,7 +50,7 @@ internal sealed class GossipCoordinator
         _broadcast = new PlumtreeBroadcaster(_sessions, records, dependencies.Buckets, _sender, outbox);
         _overlay = new GossipNeighbourManager(
             _sessions, _broadcast, Admission, members, dependencies.Buckets, records, outbox, random);
-        _anchors = new ReconnectPeerTracker(_sessions, _overlay, outbox);
+        _anchors = new AnchorPeerTracker(_sessions, _overlay, outbox);
         _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records, random);
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
@@ -266,7 +266,7 @@ internal sealed class GossipCoordinator
             case V1.Frame.KindOneofCase.TunnelOffer:
             case V1.Frame.KindOneofCase.Answer:
                 session.UsedMs = now.MonotonicMs;
-                _outbox.Add(new CoreOutput.Content(session.Id, frame));
+                _outbox.Add(new CoreOutput.ContentFrameReceived(session.Id, frame));
                 break;
             case V1.Frame.KindOneofCase.Reached when !session.IsRelayed:
                 Reachability.OnReached(session, frame.Reached);

@@ -41,7 +41,7 @@ internal sealed class GossipNeighbourManager(
         }
     }
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     /// <summary>Whether this node dialled the peer itself and the peer is no longer a new, untrusted node.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);

@@ -59,7 +59,7 @@ internal sealed class GossipSchedule(
         return first;
     }
 
-    private long GetDueMs(Session session, Timings timings, Instant now)
+    private long GetDueMs(Session session, TimingProfile timings, Instant now)
     {
         var due = probes.GetSilenceDeadlineMs(session);
         if (!session.IsEstablished) return due;

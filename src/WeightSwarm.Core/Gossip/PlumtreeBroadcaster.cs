@@ -38,7 +38,7 @@ internal sealed class PlumtreeBroadcaster(
     /// </summary>
     public long NextDueMs => Math.Min(_announceDueMs, _graftDueMs);
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     /// <summary>Forwards an accepted record. <paramref name="from"/> is null for this node's own records.</summary>
     public void Forward(Record record, SessionId? from, Instant now)

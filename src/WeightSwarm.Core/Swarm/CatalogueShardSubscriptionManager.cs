@@ -32,7 +32,7 @@ internal sealed class CatalogueShardSubscriptionManager(
     /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Own => subscriptions.IsSharded ? [.. subscriptions.Own] : null;
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     public int GetBucket(Hash256 model) => CatalogueShard.Compute(model, subscriptions.Rules.Bits);
 
@@ -43,7 +43,8 @@ internal sealed class CatalogueShardSubscriptionManager(
     public void OnInput(CoreInput input, Instant now)
     {
         if (subscriptions.IsSharded
-            && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted or CoreInput.PinsChanged)
+            && input is CoreInput.HeldSlicesReported or CoreInput.TrashedSlicesChanged or CoreInput.WantedModelsChanged
+            or CoreInput.PinsChanged)
             NextDueMs = now.MonotonicMs;
     }
 
@@ -127,5 +128,5 @@ internal sealed class CatalogueShardSubscriptionManager(
     }
 
     private void KeepOwnBuckets(Instant now) =>
-        updater.Restrict(new ShardedRecordFilter(self, subscriptions.Rules.Bits, subscriptions.Own), now);
+        updater.Restrict(new SubscribedRecordFilter(self, subscriptions.Rules.Bits, subscriptions.Own), now);
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// two mistakes the other's records for its own, although their disks differ. They also displace each other's streams,
 /// so neither can reliably tell which peers are down.
 /// </summary>
-internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, CurrentInputTime time)
+internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, StateMachineClock time)
 {
     // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
     private long _ownUntilMs = time.Now.UnixMs;
@@ -28,7 +28,7 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, C
     /// </summary>
     public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     /// <summary>Whether another node was seen using this node's key within the last record lifetime.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;

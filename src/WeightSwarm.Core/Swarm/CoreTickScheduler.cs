@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler plan, AuditCoordinator audits)
 {
     /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
-    private enum WakeNeed
+    private enum TickUrgency
     {
         None,
         /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
@@ -18,7 +18,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     private long _nonGossipDueMs = long.MinValue;
-    private WakeNeed _need = WakeNeed.Tick, _recordNeed;
+    private TickUrgency _need = TickUrgency.Tick, _recordNeed;
     private int _streamsSeen;
 
     /// <summary>Time (monotonic) at which the next tick is needed.</summary>
@@ -27,10 +27,10 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     /// <summary>Recomputes <see cref="NextMs"/> and returns whether a tick would do anything now.</summary>
     public bool IsDue(Instant now)
     {
-        if (_nonGossipDueMs <= now.MonotonicMs && _need != WakeNeed.Tick)
+        if (_nonGossipDueMs <= now.MonotonicMs && _need != TickUrgency.Tick)
             _nonGossipDueMs = GetNonGossipDueMs(now, parts.Watch.RefreshDueMs(parts.Records.Timings, now));
-        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == WakeNeed.None));
-        if (_need == WakeNeed.Recheck) _need = WakeNeed.None;
+        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == TickUrgency.None));
+        if (_need == TickUrgency.Recheck) _need = TickUrgency.None;
         return NextMs <= now.MonotonicMs;
     }
 
@@ -42,7 +42,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     {
         var need = record.Author != parts.Self &&
             record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim
-                ? WakeNeed.Recheck : WakeNeed.Tick;
+                ? TickUrgency.Recheck : TickUrgency.Tick;
         if (need > _recordNeed) _recordNeed = need;
     }
 
@@ -58,26 +58,26 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
             var due = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now));
             NextMs = Math.Max(due, now.MonotonicMs + 1);
             // No peer is reported down during the quiet period, so a tick must catch up when it ends.
-            _need = parts.Trust.IsQuiet(now) ? WakeNeed.Tick : WakeNeed.None;
+            _need = parts.Trust.IsQuiet(now) ? TickUrgency.Tick : TickUrgency.None;
         }
-        else if (GetNeed(input) is not WakeNeed.None and var need)
+        else if (GetNeed(input) is not TickUrgency.None and var need)
         {
             if (need > _need) _need = need;
             NextMs = _nonGossipDueMs = now.MonotonicMs;
         }
-        (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, WakeNeed.None);
+        (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, TickUrgency.None);
     }
 
     public void RequestTick(Instant now) =>
-        (_need, NextMs, _nonGossipDueMs) = (WakeNeed.Tick, now.MonotonicMs, now.MonotonicMs);
+        (_need, NextMs, _nonGossipDueMs) = (TickUrgency.Tick, now.MonotonicMs, now.MonotonicMs);
 
-    private WakeNeed GetNeed(CoreInput input) =>
+    private TickUrgency GetNeed(CoreInput input) =>
         parts.Trust.HearsTooFew || plan.HasLivenessChanged || _streamsSeen != parts.Gossip.SessionCount ||
-        ReconcilesSoon(input) ? WakeNeed.Tick
-        : OnlyPostpones(input) ? WakeNeed.None
+        ReconcilesSoon(input) ? TickUrgency.Tick
+        : OnlyPostpones(input) ? TickUrgency.None
         : input is CoreInput.FrameArrived { Frame.Push: not null } ? _recordNeed
-        : input is CoreInput.DialFailed ? WakeNeed.Recheck
-        : WakeNeed.Tick;
+        : input is CoreInput.DialFailed ? TickUrgency.Recheck
+        : TickUrgency.Tick;
 
     /// <summary>
     /// Whether a set reconciliation message may trigger another round soon. This happens if the message is deferred

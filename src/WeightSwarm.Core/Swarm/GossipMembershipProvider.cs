@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Provides gossip with membership information from the node records.</summary>
 internal sealed class GossipMembershipProvider(
-    NodeId self, MemberTable members, FailureDetector watch, CurrentInputTime time)
+    NodeId self, MemberTable members, FailureDetector watch, StateMachineClock time)
     : IMembershipQueries
 {
     public IReadOnlyList<NodeId> OwnMonitors => watch.GetMonitors(self);

@@ -17,7 +17,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     public bool Apply(NewlyAcceptedRecord received, Instant now)
     {
         var record = received.Record;
-        parts.Outbox.Add(new CoreOutput.Persist(record));
+        parts.Outbox.Add(new CoreOutput.SaveRecordRequest(record));
         Dispatch(record, received.Source, now);
         if (record.Kind == RecordKind.Charter)
         {
@@ -63,7 +63,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
             // later.
             case AddRecordResult.Expired:
             case AddRecordResult.Future when record.Author == parts.Self:
-                parts.Outbox.Add(new CoreOutput.Forget(record));
+                parts.Outbox.Add(new CoreOutput.DeleteRecordRequest(record));
                 break;
         }
     }

@@ -28,7 +28,7 @@ internal sealed class LocalNodeHealthMonitor(
     public long QuietUntilMs =>
         Math.Max(start.MonotonicMs, clocks.JumpedMs ?? start.MonotonicMs) + Timings.StartupQuietMs;
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     public bool IsQuiet(Instant now) => now.MonotonicMs < QuietUntilMs;
 

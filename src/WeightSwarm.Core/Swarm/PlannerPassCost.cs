@@ -19,11 +19,11 @@ internal static class PlannerPassCost
     /// Returns the time, in milliseconds, that must pass after this plan before an event may start another pass: from
     /// one second to the planning interval.
     /// </summary>
-    public static long GetMinGapMs(SwarmView view, Plan plan) => GetMinGapMs(
+    public static long GetMinGapMs(SwarmView view, ReplicationPlan plan) => GetMinGapMs(
         view, view.Watched.Sum(model => (long)model.Entry.Slices),
         plan.Steps.Count(step => step.Action != ReplicationPlanAction.Keep));
 
-    /// <inheritdoc cref="GetMinGapMs(SwarmView, Plan)"/>
+    /// <inheritdoc cref="GetMinGapMs(SwarmView, ReplicationPlan)"/>
     public static long GetMinGapMs(SwarmView view, long slices, long deficits)
     {
         var cost = slices * NanosecondsPerSlice

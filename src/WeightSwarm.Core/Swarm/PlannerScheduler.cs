@@ -31,14 +31,15 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
 
     public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
 
-    private Timings Timings => parts.Records.Timings;
+    private TimingProfile Timings => parts.Records.Timings;
 
     /// <summary>Flags the plan as possibly stale if the input can affect model slices, fetches or space.</summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
-        or CoreInput.Bootstrap or CoreInput.PeersRestored or CoreInput.AddressesDiscovered or CoreInput.DialBackEnded
-        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.ModelsWanted
-        or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
+        or CoreInput.BootstrapRequested or CoreInput.PeersRestored or CoreInput.AddressesDiscovered
+        or CoreInput.DialBackEnded
+        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.WantedModelsChanged
+        or CoreInput.TimedChallengeEnded or CoreInput.FetchProgressChallengeEnded or CoreInput.UpstreamChecked);
 
     /// <summary>Requests an early planner pass if a record may add a model or a slice's first source.</summary>
     public void OnRecord(Record record)

@@ -24,7 +24,7 @@ internal sealed class SwarmComponents
         var random = new SplitMix64(dependencies.Seed);
         var salt = BinaryPrimitives.ReadUInt64LittleEndian(RangeFingerprintKey.DeriveSalt(dependencies.Secret.Span, 0));
         Self = author.Id;
-        Time = new CurrentInputTime(now);
+        Time = new StateMachineClock(now);
         Records = new GossipRecordSet(dependencies.Network, dependencies.Verifier, dependencies.Known, salt);
         Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
 
@@ -50,7 +50,7 @@ internal sealed class SwarmComponents
         Replication = new ReplicationState(Self, Outbox, Publisher);
         Releases = new ReplicaDeletionManager(
             Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
-        Cache = new ReaderCacheManager(Outbox, Replication, dependencies.Secret);
+        Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Timed = new TimedHashChallenger(Self, Outbox, dependencies.Secret);
         Progress = new FetchProgressChallenger(Outbox, Views, dependencies.Secret);
@@ -75,7 +75,7 @@ internal sealed class SwarmComponents
         ? space with { FreeBytes = space.FreeBytes + Replication.SpareCacheBytes } : Replication.Space);
 
     public NodeId Self { get; }
-    public CurrentInputTime Time { get; }
+    public StateMachineClock Time { get; }
     public CoreOutputCollector Outbox { get; } = new();
 
     /// <summary>All unexpired records known to this node.</summary>
@@ -103,7 +103,7 @@ internal sealed class SwarmComponents
     /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }
     public ReplicaDeletionManager Releases { get; }
-    public ReaderCacheManager Cache { get; }
+    public CacheEvictionManager Cache { get; }
     public AuditRunner Audits { get; }
     public TimedHashChallenger Timed { get; }
     public FetchProgressChallenger Progress { get; }

@@ -70,22 +70,22 @@ public sealed class SwarmCore
             case CoreInput.DialFailed failed: gossip.Addresses.OnDialFailed(failed.Address, now); break;
             case CoreInput.DialBackEnded dialBack: gossip.Reachability.OnDialBackEnded(dialBack); break;
             case CoreInput.AddressesDiscovered found: gossip.Addresses.AddDiscovered(found.Addresses, now); break;
-            case CoreInput.Bootstrap bootstrap: AddBootstrapAddresses(bootstrap, now); break;
-            case CoreInput.InterfaceChanged: gossip.OnInterfaceChanged(); break;
+            case CoreInput.BootstrapRequested bootstrap: AddBootstrapAddresses(bootstrap, now); break;
+            case CoreInput.NetworkInterfaceChanged: gossip.OnInterfaceChanged(); break;
 
             case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
             case CoreInput.AuditsRestored kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Trust.HasRecovered = true; break;
-            case CoreInput.FolderSearchChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
+            case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
 
-            case CoreInput.Publish publish: _parts.Publisher.Publish(publish.Record); break;
-            case CoreInput.DescriptionChanged described: ApplyDescription(described.Self, now); break;
-            case CoreInput.Lagged lagged: _parts.Trust.OnLagged(lagged.Ms, now); break;
-            case CoreInput.ModelsWanted wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
+            case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
+            case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;
+            case CoreInput.EventLoopLagged lagged: _parts.Trust.OnLagged(lagged.Ms, now); break;
+            case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
-            case CoreInput.OriginsUsable origins: replication.Origins = origins.Models; break;
-            case CoreInput.OriginSeen seen:
+            case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;
+            case CoreInput.UpstreamChecked seen:
                 _parts.Publisher.Publish(
                     RecordKind.OriginReport, seen.Model.ToArray(), DownloadOriginReportCodec.Write(seen.Finding),
                     timings.LeaseTtlMs);
@@ -95,8 +95,9 @@ public sealed class SwarmCore
                 _parts.AdvertiseFreeSpace();
                 break;
 
-            case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
-            case CoreInput.SlicesAway away:
+            case CoreInput.HeldSlicesReported held: replication.AddHeldSlices(
+                held.Model, held.Slices, held.InPlace); break;
+            case CoreInput.UnavailableSlicesChanged away:
                 replication.SetUnavailableSlices(away.Model, away.Slices, timings, now);
                 break;
             case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
@@ -106,32 +107,33 @@ public sealed class SwarmCore
                 replication.Cache.OnModelDropped(dropped);
                 replication.DropModel(dropped.Model, timings, now);
                 break;
-            case CoreInput.SliceProgress progress: replication.OnProgress(progress, timings, now); break;
+            case CoreInput.SliceFetchProgressed progress: replication.OnProgress(progress, timings, now); break;
             case CoreInput.FetchFailed failed:
                 _parts.Cache.OnFetchFailed(failed.Model, failed.Slice, View, timings, now);
                 break;
-            case CoreInput.TrashHeld trash: replication.SetTrash(trash.Model, trash.Slices); break;
+            case CoreInput.TrashedSlicesChanged trash: replication.SetTrash(trash.Model, trash.Slices); break;
 
             case CoreInput.CacheRestored saved: replication.Cache.Restore(saved.Saved); break;
-            case CoreInput.ReadStarted started: replication.Cache.OnReadStarted(started.Read); break;
-            case CoreInput.ReadEnded ended: replication.Cache.OnReadEnded(ended.Read); break;
+            case CoreInput.SliceReadStarted started: replication.Cache.OnReadStarted(started.Read); break;
+            case CoreInput.SliceReadEnded ended: replication.Cache.OnReadEnded(ended.Read); break;
             case CoreInput.ModelAdded added: replication.Promote(added.Model); break;
             case CoreInput.EvictionRequested request: _parts.Cache.OnEvictionRequested(request, View, now); break;
             case CoreInput.EvictionEnded ended:
                 _parts.Cache.OnEvictionEnded(ended.Model, ended.Slice, View, now);
                 break;
 
-            case CoreInput.ReleaseDemanded demanded:
+            case CoreInput.FreeSpaceRequestsChanged demanded:
                 _parts.Cache.SetDemands(demanded.Demands, View, now);
                 _parts.Releases.SetDemands(demanded.Demands);
                 break;
-            case CoreInput.ProofEnded proof:
+            case CoreInput.PossessionChallengeEnded proof:
                 _parts.Cache.OnProofReceived(proof, View, now);
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.TimedEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.ProgressEnded ended: _parts.Progress.OnChallengeEnded(ended, timings, now); break;
+            case CoreInput.TimedChallengeEnded ended: _audits.OnEnded(ended, now); break;
+            case CoreInput.FetchProgressChallengeEnded ended: _parts.Progress.OnChallengeEnded(
+                ended, timings, now); break;
         }
     }
 
@@ -183,7 +185,7 @@ public sealed class SwarmCore
             (self.Draining, new ModelDeclineRuleSet(self.Declines));
     }
 
-    private void AddBootstrapAddresses(CoreInput.Bootstrap bootstrap, Instant now)
+    private void AddBootstrapAddresses(CoreInput.BootstrapRequested bootstrap, Instant now)
     {
         foreach (var address in bootstrap.Replaced) _parts.Gossip.Addresses.ForgetIfFailing(address);
         foreach (var address in bootstrap.Addresses)
@@ -217,13 +219,13 @@ public sealed class SwarmCore
     /// <summary>This node's current view of the network, or null until the network rules have been received.</summary>
     public SwarmView? View => Charter is null ? null : _parts.View.Get();
     /// <summary>The planner's latest decisions about which model slices to fetch and keep.</summary>
-    public Plan Plan => _parts.Replication.Plan;
+    public ReplicationPlan Plan => _parts.Replication.Plan;
 
     /// <summary>
     /// The monotonic time at which this state machine needs its next <see cref="CoreInput.Tick"/>. The caller reads it
-    /// after every input, and ticks at that time rounded up to a multiple of <see cref="Timings.TickMs"/>. Earlier
-    /// ticks do nothing. A change of the wall clock cannot be foreseen: it is detected at the next input, at the latest
-    /// when a peer is next pinged.
+    /// after every input, and ticks at that time rounded up to a multiple of <see cref="TimingProfile.TickMs"/>.
+    /// Earlier ticks do nothing. A change of the wall clock cannot be foreseen: it is detected at the next input, at
+    /// the latest when a peer is next pinged.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
 
@@ -247,7 +249,8 @@ public sealed class SwarmCore
     /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
     /// <summary>Returns the slice cache's space usage, excluding slices that <paramref name="read"/> needs.</summary>
-    public CacheRoom GetCacheRoom(SliceRead read) => View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
+    public CacheSpaceBreakdown GetCacheRoom(SliceReadRequest read) =>
+        View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>
@@ -291,7 +294,7 @@ public sealed class SwarmCore
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
-    public CatalogueStorageBudgetChecker Curation => _parts.Views.Curation;
+    public CuratorBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
@@ -376,7 +379,7 @@ public sealed class SwarmCore
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
-    public TimedStorageChallengeTracker TimedHashes => _parts.Timed.Tracker;
+    public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
     /// <summary>Number of fetch progress challenges since startup, and how many were answered correctly.</summary>

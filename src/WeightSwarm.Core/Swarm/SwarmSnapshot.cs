@@ -14,4 +14,5 @@ namespace WeightSwarm.Core.Swarm;
 /// <param name="Pinned">The models of which the owner wants a whole copy on this node.</param>
 /// <param name="Plan">The planner's latest decisions.</param>
 public sealed record SwarmSnapshot(
-    SwarmView? View, ImmutableSortedDictionary<Hash256, SliceSet> Held, ImmutableSortedSet<Hash256> Pinned, Plan Plan);
+    SwarmView? View, ImmutableSortedDictionary<Hash256, SliceSet> Held, ImmutableSortedSet<Hash256> Pinned,
+    ReplicationPlan Plan);

@@ -31,9 +31,9 @@ public static partial class DaemonHost
         try
         {
             // Raises the limit before any service opens a file.
-            var descriptors = DescriptorBudget.Current;
+            var descriptors = FileDescriptorBudget.Current;
             using var host = Build(options, settings, replace);
-            var log = host.Services.GetRequiredService<ILogger<DescriptorBudget>>();
+            var log = host.Services.GetRequiredService<ILogger<FileDescriptorBudget>>();
             if (descriptors.Limit < descriptors.MinLimit) LogLimitTooLow(log, descriptors.Limit, descriptors.MinLimit);
             // The host disposes its services when it stops, so resolve those that are needed afterwards now.
             var failure = host.Services.GetRequiredService<BackgroundFailureHandler>();

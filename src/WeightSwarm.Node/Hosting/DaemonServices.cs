@@ -52,7 +52,7 @@ internal static class DaemonServices
         .AddSingleton<Clock>()
         .AddSingleton<BackgroundFailureHandler>()
         .AddSingleton<StartupProgress>()
-        .AddSingleton<LocalHttpPort>();
+        .AddSingleton<HttpServerPorts>();
 
     public static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services
         .AddSingleton(settings)
@@ -72,9 +72,9 @@ internal static class DaemonServices
         .AddSingleton<Func<IScrubReader>>(() => new UncachedDiskReader())
         .AddSingleton<ProofChallengeExchange>()
         .AddSingleton<MerkleLeafChallenger>()
-        .AddSingleton<SliceMerkleLeafMapCache>()
+        .AddSingleton<MerkleLeafMapCache>()
         .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
-        .AddSingleton<IStoredModelSource, LoadedModelScrubSource>()
+        .AddSingleton<IStoredModelSource, ScrubReplicaProvider>()
         .AddSingleton<ReplicaWorkQueue>()
         .AddSingleton<ReplicaTable>()
         .AddSingleton<ReplicaWarnings>()
@@ -83,40 +83,40 @@ internal static class DaemonServices
         .AddSingleton<ModelTorrentManager>()
         .AddSingleton<IdenticalFileFinder>()
         .AddSingleton<ExportedFileWriteProtector>()
-        .AddSingleton<SharedFileDamagePropagator>()
+        .AddSingleton<HardLinkDamagePropagator>()
         .AddSingleton<SliceFlusher>()
         .AddSingleton<UnrecordedSliceScanner>()
         .AddSingleton<LocalModelSeeder>()
         .AddSingleton<SliceTrashBin>()
         .AddSingleton<LeftoverPieceScanner>()
-        .AddSingleton<NewReplicaPreparer>()
+        .AddSingleton<EmptyReplicaCreator>()
         .AddSingleton<SliceFetcher>()
         .AddSingleton<UnchangedFileRecogniser>()
-        .AddSingleton<InPlaceChangeTracker>()
-        .AddSingleton<InPlaceFileServer>()
+        .AddSingleton<UserFileChangeTracker>()
+        .AddSingleton<UserFileSeeder>()
         .AddSingleton<DownloadedModelImporter>()
         .AddSingleton<DonatedVolumeMonitor>()
         .AddSingleton<DiskErrorHandler>()
         .AddSingleton<AdjacentDamageFinder>()
         .AddSingleton<SliceRepair>()
         .AddSingleton<TorrentEngineEventHandler>()
-        .AddSingleton<OriginFallbackManager>()
+        .AddSingleton<WebSeedFallbackManager>()
         .AddSingleton<SliceMover>()
         .AddSingleton<SlicePlacer>()
-        .AddSingleton(s => new DonationGenerationCounter(
+        .AddSingleton(s => new FolderRollbackDetector(
             s.GetRequiredService<NodeStore>().Donations, s.GetRequiredService<DonationLedger>()))
         .AddSingleton<DonatedReplicaLoader>()
         .AddSingleton<DonatedDataEraser>()
-        .AddSingleton<AbsentSliceReplacer>()
+        .AddSingleton<MissingDiskLossReporter>()
         .AddSingleton<ChangedFileVerifier>()
-        .AddSingleton<DiskInspector>()
-        .AddSingleton<LocalModelContentResolver>()
+        .AddSingleton<OnDemandDiskScanner>()
+        .AddSingleton<LocalModelMetadataResolver>()
         .AddSingleton<LocalReplicaLoader>()
         .AddSingleton<ReplicaReconciler>()
         .AddSingleton<DeleteModelOperation>()
         .AddSingleton<UncataloguedModelEvictor>()
         .AddSingleton<StopSharingModelOperation>()
-        .AddSingleton<DonatedSpaceReturnManager>()
+        .AddSingleton<DonatedSpaceReclaimer>()
         .AddSingleton<FileDeduplicator>()
         .AddSingleton<ReplicaStatePoller>()
         .AddSingleton<CorruptPieceQuarantine>()
@@ -127,7 +127,7 @@ internal static class DaemonServices
         .AddSingleton<OnDemandModelVerifier>();
 
     public static IServiceCollection AddCatalogue(this IServiceCollection services) => services
-        .AddSingleton<CatalogueKeySelector>()
+        .AddSingleton<SigningKeySelector>()
         .AddSingleton<CatalogueService>()
         .AddSingleton<CuratorService>()
         .AddSingleton<ModelProposalService>()
@@ -150,8 +150,8 @@ internal static class DaemonServices
         .AddSingleton<OnDemandFetcher>()
         .AddSingleton<VerifiedFileStreamer>()
         .AddSingleton<ModelFileRequestHandler>()
-        .AddSingleton<ModelTaskReader>()
-        .AddSingleton<HubFallback>()
+        .AddSingleton<ModelPipelineInfoReader>()
+        .AddSingleton<HubFallbackProxy>()
         .AddSingleton<OllamaRegistryHandler>()
         .AddSingleton<HuggingFaceApiEndpoint>()
         .AddSingleton<ModelRestorer>();
@@ -185,7 +185,7 @@ internal static class DaemonServices
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()
         .AddSingleton<NotificationSender>()
-        .AddSingleton<HuggingFaceOriginProbe>()
+        .AddSingleton<HuggingFaceUpstreamProbe>()
         .AddSingleton<DownloadUrlChecker>();
 
     public static IServiceCollection AddLifecycle(this IServiceCollection services) => services
@@ -211,10 +211,10 @@ internal static class DaemonServices
         .AddSingleton<RestoreHandler>()
         .AddSingleton<VerifyHandler>()
         .AddSingleton<PlanCommandHandler>()
-        .AddSingleton<PlanWhatIfHandler>()
+        .AddSingleton<WhatIfPlanHandler>()
         .AddSingleton<CuratorCommandHandler>()
         .AddSingleton<DeclineModelsHandler>()
-        .AddSingleton<UnshareHandler>()
+        .AddSingleton<StopSharingHandler>()
         .AddSingleton<PinHandler>()
         .AddSingleton<BandwidthLimitHandler>()
         .AddSingleton<ConfigCommandHandler>()
@@ -223,13 +223,13 @@ internal static class DaemonServices
         .AddSingleton<NodeLabelHandler>()
         .AddSingleton<DashboardCommandHandler>()
         .AddSingleton<ModelDownloadHandler>()
-        .AddSingleton<AdoptModelsHandler>()
+        .AddSingleton<AdoptLocalModelsHandler>()
         .AddSingleton<FindModelHandler>()
         .AddSingleton<LocateModelFilesHandler>()
         .AddSingleton<ControlService>()
         .AddSingleton<TestRestoreRunner>()
         .AddSingleton<IHttpRouteProvider, DashboardSignInEndpoint>()
-        .AddSingleton<IHttpRouteProvider, DashboardChangeGuard>()
+        .AddSingleton<IHttpRouteProvider, DashboardWriteAuthorizer>()
         .AddSingleton<IHttpRouteProvider, DashboardAssets>()
         .AddSingleton<IHttpRouteProvider, OverviewPage>()
         .AddSingleton<IHttpRouteProvider, DashboardActions>()
@@ -242,11 +242,11 @@ internal static class DaemonServices
         .AddSingleton<AddModelActions>()
         .AddSingleton<AddModelPage>()
         .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<AddModelPage>())
-        .AddSingleton<PermittedFolderFinder>()
+        .AddSingleton<DonatableFolderFinder>()
         .AddSingleton<DonationActions>()
         .AddSingleton<DonatePage>()
         .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<DonatePage>())
-        .AddSingleton<LimitActions>()
+        .AddSingleton<BandwidthLimitActions>()
         .AddSingleton<LimitsPage>()
         .AddSingleton<IHttpRouteProvider>(s => s.GetRequiredService<LimitsPage>())
         .AddSingleton<MetricsCollector>()
@@ -256,7 +256,7 @@ internal static class DaemonServices
         .AddSingleton<DashboardSessions>()
         .AddSingleton<SignInThrottle>()
         .AddSingleton<LocalNetwork>()
-        .AddSingleton<RemoteAddressFinder>()
+        .AddSingleton<ExternalUrlFinder>()
         .AddSingleton<IRemoteSignIn, RemoteSignInEndpoint>()
         .AddSingleton<DashboardAuthenticator>();
 
@@ -266,15 +266,16 @@ internal static class DaemonServices
 
     public static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
     {
-        services.AddSingleton<ManualPauseSource>()
-            .AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPauseSource>())
-            .AddSingleton<IPauseSource, MonthlyCapPauseSource>();
+        services.AddSingleton<ManualPauseCondition>()
+            .AddSingleton<IPauseCondition>(s => s.GetRequiredService<ManualPauseCondition>())
+            .AddSingleton<IPauseCondition, MonthlyCapPauseCondition>();
         // A loopback-only daemon is for testing, so it ignores metered links and the battery.
         if (!options.IsLoopbackOnly)
             services.AddSingleton<IMeteredConnectionDetector, NetworkManagerMeteredDetector>()
-                .AddSingleton<IPauseSource, MeteredConnectionPauseSource>()
-                .AddSingleton<IPauseSource>(
-                    s => new BatteryPauseSource(BatteryPauseSource.SystemFolder, s.GetRequiredService<LiveSettings>()));
+                .AddSingleton<IPauseCondition, MeteredLinkPauseCondition>()
+                .AddSingleton<IPauseCondition>(
+                    s => new BatteryPauseCondition(
+                        BatteryPauseCondition.SystemFolder, s.GetRequiredService<LiveSettings>()));
         return services;
     }
 
@@ -298,7 +299,7 @@ internal static class DaemonServices
         var table = services.GetRequiredService<ReplicaTable>();
         return cancellation => inbox.QueryAsync(
             core => gate.IsPaused
-                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : Timings.Real),
+                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : TimingProfile.Real),
             cancellation);
     }
 }

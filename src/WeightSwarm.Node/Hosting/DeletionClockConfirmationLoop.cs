@@ -29,7 +29,7 @@ internal sealed partial class DeletionClockConfirmationLoop(
             {
                 LogNotSaved(e.Message);
             }
-            await Task.Delay(TimeSpan.FromMilliseconds((timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
+            await Task.Delay(TimeSpan.FromMilliseconds((timings ?? TimingProfile.Drill).PlanMs), clock.Time, stopping);
         }
     }
 

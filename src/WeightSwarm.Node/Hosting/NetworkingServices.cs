@@ -17,8 +17,8 @@ internal static class NetworkingServices
 {
     public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
         .AddPauseSources(options)
-        .AddSingleton<IPauseSource, InterfacePauseSource>()
-        .AddSingleton<BoundConnector>()
+        .AddSingleton<IPauseCondition, LinkDownPauseCondition>()
+        .AddSingleton<InterfaceBoundConnector>()
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(
@@ -26,7 +26,7 @@ internal static class NetworkingServices
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
         .AddSingleton<InviteBuilder>()
-        .AddSingleton<JoinProbe>()
+        .AddSingleton<JoinConnectivityProbe>()
         .AddSingleton<PeerMetadataServer>()
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
@@ -35,7 +35,7 @@ internal static class NetworkingServices
         .AddTunnels()
         .AddSingleton<ModelMetadataProvider>()
         .AddSingleton<ManifestFileSearcher>()
-        .AddSingleton<DownloadOriginTracker>()
+        .AddSingleton<WebSeedRegistry>()
         .AddSingleton<WorkPauseGate>()
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
         .AddSingleton<TorrentEngineHost>()
@@ -55,5 +55,5 @@ internal static class NetworkingServices
         .AddSingleton<PeerConnector>()
         .AddSingleton<IPeerConnector>(s => s.GetRequiredService<PeerConnector>())
         .AddSingleton<NatConnectBackRequester>()
-        .AddSingleton<HolderConnector>();
+        .AddSingleton<ReplicaPeerConnector>();
 }

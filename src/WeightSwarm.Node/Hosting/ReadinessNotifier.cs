@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Hosting;
 /// </summary>
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
-    LocalHttpPort web,
+    HttpServerPorts web,
     SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, SystemdNotifier systemd)
     : BackgroundLoop(failure)
 {

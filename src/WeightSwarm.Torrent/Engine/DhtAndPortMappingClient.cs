@@ -8,7 +8,7 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Handles the engine's DHT lookups and port mappings, whose replies may arrive late or never.</summary>
 internal sealed class DhtAndPortMappingClient(
-    NativeTorrentSession session, LibtorrentSessionReplies replies, TorrentEngineOptions options)
+    NativeTorrentSession session, SessionAlertHandler replies, TorrentEngineOptions options)
 {
     private const int DhtKeySize = 20;
 

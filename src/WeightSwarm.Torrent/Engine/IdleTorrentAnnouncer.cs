@@ -15,13 +15,13 @@ internal sealed class IdleTorrentAnnouncer(
 
     // Some DHT nodes invent peers, so loading for them must stay rare.
     private readonly TimeSpan _loadInterval = limits.IdleTimeout / 3;
-    private readonly ConditionalWeakTable<ManagedTorrent, List<int>> _dialled = [];
-    private readonly Queue<(ManagedTorrent Torrent, IPEndPoint[] Peers)> _found = [];
+    private readonly ConditionalWeakTable<RegisteredTorrent, List<int>> _dialled = [];
+    private readonly Queue<(RegisteredTorrent Torrent, IPEndPoint[] Peers)> _found = [];
     private long? _loadedAt;
 
     /// <param name="torrent">A stored torrent.</param>
     /// <param name="externalPort">A port to announce besides the engine's own; null for none.</param>
-    public void Announce(ManagedTorrent torrent, int? externalPort)
+    public void Announce(RegisteredTorrent torrent, int? externalPort)
     {
         if (torrent.IsPrivate) return;
         var isSeed = torrent.GetStatus().State == TorrentState.Seeding;
@@ -51,7 +51,7 @@ internal sealed class IdleTorrentAnnouncer(
     /// <summary>Dials the peers that were found. Call about once a second, from one thread at a time.</summary>
     public void Update()
     {
-        (ManagedTorrent Torrent, IPEndPoint[] Peers) next;
+        (RegisteredTorrent Torrent, IPEndPoint[] Peers) next;
         lock (_found)
         {
             if (!_found.TryPeek(out next)) return;

@@ -13,15 +13,15 @@ internal sealed class LibtorrentAlertReader
 
     private readonly NativeTorrentSession _session;
     private readonly TorrentTable _torrents;
-    private readonly LibtorrentSessionReplies _replies;
-    private readonly OnDemandTorrents _onDemand;
+    private readonly SessionAlertHandler _replies;
+    private readonly TorrentLoadScheduler _onDemand;
     private readonly Channel<TorrentEvent> _events;
     private readonly Thread _thread;
     private volatile bool _stopping;
 
     public LibtorrentAlertReader(
-        NativeTorrentSession session, TorrentTable torrents, LibtorrentSessionReplies replies,
-        OnDemandTorrents onDemand, Channel<TorrentEvent> events)
+        NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler replies,
+        TorrentLoadScheduler onDemand, Channel<TorrentEvent> events)
     {
         _session = session;
         _torrents = torrents;
@@ -73,7 +73,7 @@ internal sealed class LibtorrentAlertReader
             _replies.Handle(in alert);
     }
 
-    private void HandleTorrent(EngineTorrent torrent, in NativeAlert alert)
+    private void HandleTorrent(LoadedTorrent torrent, in NativeAlert alert)
     {
         switch (alert.Type)
         {
@@ -105,7 +105,7 @@ internal sealed class LibtorrentAlertReader
         }
     }
 
-    private static void HandleReply(EngineTorrent torrent, in NativeAlert alert)
+    private static void HandleReply(LoadedTorrent torrent, in NativeAlert alert)
     {
         switch (alert.Type)
         {
@@ -119,7 +119,7 @@ internal sealed class LibtorrentAlertReader
         }
     }
 
-    private void EndCheck(EngineTorrent torrent)
+    private void EndCheck(LoadedTorrent torrent)
     {
         RunUnlessRemoved(() =>
         {
@@ -133,7 +133,7 @@ internal sealed class LibtorrentAlertReader
     }
 
     // libtorrent reports each failure twice: as a file error, then as a torrent error.
-    private void ReportError(EngineTorrent torrent, in NativeAlert alert)
+    private void ReportError(LoadedTorrent torrent, in NativeAlert alert)
     {
         var file = alert.Text.Text;
         RunUnlessRemoved(() => StopIfRunning(torrent), torrent);
@@ -150,7 +150,7 @@ internal sealed class LibtorrentAlertReader
     }
 
     // libtorrent stops requesting when a write fails, but keeps serving when a read fails.
-    private static void StopIfRunning(EngineTorrent torrent)
+    private static void StopIfRunning(LoadedTorrent torrent)
     {
         if (!torrent.Native.GetStatus().IsStopped(torrent.ReadOnly))
             torrent.Native.Stop();
@@ -167,7 +167,7 @@ internal sealed class LibtorrentAlertReader
     }
 
     // Another thread may remove the torrent between an alert and the resulting call.
-    private static void RunUnlessRemoved(Action call, EngineTorrent torrent)
+    private static void RunUnlessRemoved(Action call, LoadedTorrent torrent)
     {
         try
         {
@@ -178,6 +178,6 @@ internal sealed class LibtorrentAlertReader
         }
     }
 
-    private void Publish(EngineTorrent torrent, TorrentEvent torrentEvent) =>
+    private void Publish(LoadedTorrent torrent, TorrentEvent torrentEvent) =>
         _events.Writer.TryWrite(torrentEvent with { AdditionId = torrent.AdditionId });
 }

@@ -16,7 +16,7 @@ internal static class LibtorrentSettingsBuilder
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
 
-    public static string FromOptions(TorrentEngineOptions options, BoundInterface? bound = null)
+    public static string FromOptions(TorrentEngineOptions options, BoundNetworkInterface? bound = null)
     {
         var text = new StringBuilder();
         AddDisk(text, options);
@@ -43,7 +43,7 @@ internal static class LibtorrentSettingsBuilder
     /// Formats the settings of an engine that is bound to an interface, which is null while it is down. The DHT, uTP
     /// and trackers send from the listen sockets, which libtorrent binds to their interface.
     /// </summary>
-    public static string FormatBinding(TorrentEngineOptions options, BoundInterface? bound)
+    public static string FormatBinding(TorrentEngineOptions options, BoundNetworkInterface? bound)
     {
         var port = options.Listen.Port;
         // Given an address, libtorrent picks the first interface whose subnet contains it, which may be another one.

@@ -27,7 +27,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     public bool IsTight => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
-    public bool TryLoad(ManagedTorrent torrent, IPAddress requester) =>
+    public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
         torrent.Loaded is not null || HasRoomFor(requester) && torrent.TryLoad(requester);
 
     /// <summary>Handles a plaintext handshake for a torrent that is not loaded, on the network thread.</summary>
@@ -86,11 +86,11 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// Whether a torrent cannot be unloaded because its disk is full or unresponsive. Its Merkle tree memory
     /// reservation must then be released, or it would block downloads to every other disk.
     /// </summary>
-    private bool IsStuck(EngineTorrent torrent) => torrent.Fetched.UsesBudget && (torrent.Error.Length > 0
+    private bool IsStuck(LoadedTorrent torrent) => torrent.Fetched.UsesBudget && (torrent.Error.Length > 0
         || torrent.Usage.TurnEndedAt is { } ended
         && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
 
-    private bool TryUnload(EngineTorrent torrent, ManagedTorrent[] waiting, bool isTight)
+    private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isTight)
     {
         var (owner, usage) = (torrent.Owner, torrent.Usage);
         var stale = torrent.Fetched.Any ? owner.MeasureStaleTrees() : 0;

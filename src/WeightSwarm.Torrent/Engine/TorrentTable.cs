@@ -14,11 +14,11 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     // Handshakes and the DHT carry only the first 20 bytes of a v2 info-hash.
     private const int InfoHashDigits = 40;
 
-    private readonly ConcurrentDictionary<string, ManagedTorrent> _byKey = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, ManagedTorrent> _byInfoHash = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<ulong, EngineTorrent> _byTag = new();
-    private readonly ConcurrentDictionary<ulong, ManagedTorrent> _byPlaceholder = new();
-    private readonly ConcurrentDictionary<ManagedTorrent, bool> _retries = new();
+    private readonly ConcurrentDictionary<string, RegisteredTorrent> _byKey = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, RegisteredTorrent> _byInfoHash = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<ulong, LoadedTorrent> _byTag = new();
+    private readonly ConcurrentDictionary<ulong, RegisteredTorrent> _byPlaceholder = new();
+    private readonly ConcurrentDictionary<RegisteredTorrent, bool> _retries = new();
     private readonly Lock _adding = new();
     private ulong _lastTag;
     private long _storedBytes;
@@ -26,13 +26,13 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     private bool _acceptsPeers;
 
     /// <summary>All torrents that libtorrent has, including those being removed.</summary>
-    public IEnumerable<EngineTorrent> Loaded => _byTag.Select(pair => pair.Value);
+    public IEnumerable<LoadedTorrent> Loaded => _byTag.Select(pair => pair.Value);
 
     /// <summary>The torrents that support on-demand loading, whether currently loaded or not.</summary>
-    public IEnumerable<ManagedTorrent> Stored =>
+    public IEnumerable<RegisteredTorrent> Stored =>
         _byKey.Select(pair => pair.Value).Where(torrent => torrent.Stored is not null);
 
-    public MerkleTreeBudget Trees { get; } = new(limits.TreeBytes);
+    public MerkleTreeMemoryBudget Trees { get; } = new(limits.TreeBytes);
 
     public int StoredCount => Volatile.Read(ref _storedCount);
 
@@ -40,25 +40,25 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     public long StoredBytes => Interlocked.Read(ref _storedBytes);
 
     /// <summary>Returns the hashes by which peers name a torrent, in 40 hex digits each.</summary>
-    public static IEnumerable<string> GetInfoHashes(StoredTorrent torrent) =>
+    public static IEnumerable<string> GetInfoHashes(OnDiskMetainfo torrent) =>
         new[] { torrent.Key[..InfoHashDigits], torrent.InfoHashV1 }.Distinct();
 
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
-    public ManagedTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
+    public RegisteredTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
     /// <summary>Finds a stored torrent by one of <see cref="GetInfoHashes"/>.</summary>
-    public ManagedTorrent? FindByInfoHash(string infoHash) => _byInfoHash.GetValueOrDefault(infoHash);
+    public RegisteredTorrent? FindByInfoHash(string infoHash) => _byInfoHash.GetValueOrDefault(infoHash);
 
     /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
-    public EngineTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
+    public LoadedTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
-    public ManagedTorrent? FindByPlaceholder(ulong tag) => _byPlaceholder.GetValueOrDefault(tag);
+    public RegisteredTorrent? FindByPlaceholder(ulong tag) => _byPlaceholder.GetValueOrDefault(tag);
 
-    public ManagedTorrent GetRequired(string key) =>
+    public RegisteredTorrent GetRequired(string key) =>
         FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
     /// <summary>Hides a torrent from callers while its alerts still arrive. Returns null if it is unknown.</summary>
-    public ManagedTorrent? RemoveByKey(string key)
+    public RegisteredTorrent? RemoveByKey(string key)
     {
         if (!_byKey.TryRemove(key, out var torrent)) return null;
         if (torrent.Stored is not { } stored) return torrent;
@@ -69,19 +69,19 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     }
 
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
-    public void Forget(EngineTorrent torrent)
+    public void Forget(LoadedTorrent torrent)
     {
         torrent.Fetched.Release();
         _byTag.TryRemove(torrent.Native.Tag, out _);
     }
 
     /// <summary>Remembers a torrent that should be loaded but could not be.</summary>
-    public void RetryLater(ManagedTorrent torrent)
+    public void RetryLater(RegisteredTorrent torrent)
     {
         if (FindByKey(torrent.Key) == torrent) _retries[torrent] = true;
     }
 
-    public List<ManagedTorrent> TakeRetries() =>
+    public List<RegisteredTorrent> TakeRetries() =>
         [.. _retries.Select(pair => pair.Key).Where(torrent => _retries.TryRemove(torrent, out _))];
 
     /// <summary>Adds a torrent, as <see cref="ITorrentEngine.AddAsync"/> does.</summary>
@@ -96,7 +96,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
             if (_byKey.ContainsKey(key))
                 return (key, false);
             if (spec.Stored is not null) KeepAcceptingPeers();
-            var torrent = new ManagedTorrent(this, spec, key, pieces);
+            var torrent = new RegisteredTorrent(this, spec, key, pieces);
             // Register it first, because its first events may arrive immediately.
             _byKey[key] = torrent;
             if (spec.Stored is not null)
@@ -120,13 +120,13 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     }
 
     /// <summary>Creates and indexes a torrent that is about to be added to libtorrent.</summary>
-    public EngineTorrent Create(ManagedTorrent owner, TorrentSpec spec)
+    public LoadedTorrent Create(RegisteredTorrent owner, TorrentSpec spec)
     {
         var native = session.GetTorrent(Interlocked.Increment(ref _lastTag));
-        return _byTag[native.Tag] = new EngineTorrent(native, owner, spec, Trees, limits);
+        return _byTag[native.Tag] = new LoadedTorrent(native, owner, spec, Trees, limits);
     }
 
-    public NativeTorrent AddPlaceholder(ManagedTorrent owner)
+    public NativeTorrent AddPlaceholder(RegisteredTorrent owner)
     {
         var (native, stored) = (session.GetTorrent(Interlocked.Increment(ref _lastTag)), owner.Stored!);
         _byPlaceholder[native.Tag] = owner;

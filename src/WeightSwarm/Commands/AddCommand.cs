@@ -110,7 +110,7 @@ internal static class AddCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
@@ -119,7 +119,7 @@ internal static class AddCommand
                 $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
         // A dry run changes nothing, not even the sandbox.
         if (options.DryRun) return await AddPathAsync(options, session);
-        return await new ServiceFolderOpener(session, machine, options.Yes)
+        return await new FolderAccessGranter(session, machine, options.Yes)
             .ReadAsync(options.Path, () => CreateFilter(options), () => AddPathAsync(options, session));
     }
 
@@ -135,19 +135,20 @@ internal static class AddCommand
         }
     }
 
-    private static async Task<ExitCode> AddPathAsync(Options options, Session session)
+    private static async Task<ExitCode> AddPathAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var shouldConfirm = ShouldConfirm(options, session);
         // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
         var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Name.Length == 0
             || options.Include.Length + options.Exclude.Length > 0;
-        if (!needsPreview) return AddReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
+        if (!needsPreview)
+            return AddedModelsReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
         var preview = await daemon.Client.PreviewAsync(CreateRequest(options, options.Path), daemon.Streaming());
         var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
-        if (options.DryRun) return AddPreviewReport.Print(session, shown);
+        if (options.DryRun) return AddModelPreviewReport.Print(session, shown);
         if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
         var withNeeded = options.WithNeeded || shouldConfirm && MissingModelDependencies.AskToAdd(session, needed);
         var results = new List<AddResult>();
@@ -165,7 +166,7 @@ internal static class AddCommand
             {
                 // One failure does not stop the other models from being added.
                 var error = ToCliException(e)!;
-                session.PrintMessage(AddPreviewReport.FormatProblem(model.Path, error.Message));
+                session.PrintMessage(AddModelPreviewReport.FormatProblem(model.Path, error.Message));
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
         }
@@ -177,18 +178,18 @@ internal static class AddCommand
             var fetched = await HuggingFaceAddRunner.FetchAsync(daemon, session, requests, results);
             return worst == ExitCode.Ok ? fetched : worst;
         }
-        AddReport.Print(session, results);
+        AddedModelsReport.Print(session, results);
         return worst;
     }
 
-    public static bool ShouldConfirm(Options options, Session session) => session.CanAsk && !options.Yes;
+    public static bool ShouldConfirm(Options options, CliSession session) => session.CanAsk && !options.Yes;
 
     /// <summary>
     /// Finds dependencies of the previewed models that the network lacks. Returns none unless <c>--with-needed</c> is
     /// given or the user can be asked about them.
     /// </summary>
     public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
-        DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>
+        DaemonConnection daemon, CliSession session, Options options, PreviewReply preview) =>
         options.WithNeeded || ShouldConfirm(options, session) && !options.DryRun
             ? await MissingModelDependencies.FindAsync(
                 daemon, session, preview,
@@ -200,21 +201,22 @@ internal static class AddCommand
 
     /// <summary>Shows what would be published and asks for confirmation.</summary>
     /// <exception cref="CliException">The user did not confirm.</exception>
-    public static void Confirm(Session session, PreviewReply preview)
+    public static void Confirm(CliSession session, PreviewReply preview)
     {
-        AddPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
-        session.PrintMessage(PublishingMessages.DescribeAudience(preview.PrivateNetwork));
+        AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
+        session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
         if (!AskYesNo(session, "Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
-    public static bool AskYesNo(Session session, string question) => session.Confirm(question, byDefault: false);
+    public static bool AskYesNo(CliSession session, string question) => session.Confirm(question, byDefault: false);
 
-    private static Task<AddResult> AddAsync(DaemonConnection daemon, Session session, Options options, string path) =>
+    private static Task<AddResult> AddAsync(
+        DaemonConnection daemon, CliSession session, Options options, string path) =>
         FollowAsync(session, () => daemon.Client.Add(CreateRequest(options, path), daemon.Streaming()));
 
     /// <summary>Shows progress while a model is added, and returns the result.</summary>
-    public static Task<AddResult> FollowAsync(Session session, Func<AsyncServerStreamingCall<AddEvent>> start)
+    public static Task<AddResult> FollowAsync(CliSession session, Func<AsyncServerStreamingCall<AddEvent>> start)
     {
         session.AfterInterrupt = "run the same command again to resume";
         return ProgressDisplay.ShowAsync(session.Terminal, async report =>

@@ -7,7 +7,7 @@ internal static class CompletionCommand
 {
     internal sealed record Options(string Shell);
 
-    internal sealed record ManualOptions;
+    internal sealed record ManPageOptions;
 
     public static Command Create(CommandLine commandLine)
     {
@@ -19,7 +19,7 @@ internal static class CompletionCommand
         };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(shell)), (options, session) =>
         {
-            var program = CommandUsage.From(commandLine.Root);
+            var program = CommandHelpInfo.From(commandLine.Root);
             return Print(session, "completion", "script", options.Shell switch
             {
                 "bash" => BashCompletion.Generate(program),
@@ -33,13 +33,13 @@ internal static class CompletionCommand
     public static Command CreateManual(CommandLine commandLine)
     {
         var command = new Command("manual", "Print the manual page, for 'man -l -'");
-        commandLine.Bind(command, _ => new ManualOptions(), (_, session) => Print(
+        commandLine.Bind(command, _ => new ManPageOptions(), (_, session) => Print(
             session, "manual", "page",
-            ManualPage.Generate(CommandUsage.From(commandLine.Root), VersionCommand.ProgramVersion)));
+            ManualPage.Generate(CommandHelpInfo.From(commandLine.Root), VersionCommand.ProgramVersion)));
         return command;
     }
 
-    private static Task<ExitCode> Print(Session session, string schema, string field, string text)
+    private static Task<ExitCode> Print(CliSession session, string schema, string field, string text)
     {
         session.Print(schema, json => json.WriteString(field, text), _ => session.Terminal.Out.Write(text));
         return Task.FromResult(ExitCode.Ok);

@@ -10,14 +10,14 @@ namespace WeightSwarm.Cli.Commands;
 internal static class ConfigCommand
 {
     /// <param name="File">Path of the configuration file; null for the default.</param>
-    internal sealed record FileOptions(string? File);
+    internal sealed record ConfigFileOptions(string? File);
 
     internal sealed record NoOptions;
 
     public static Option<string?> CreateFileOption() => new("--config")
     {
         Description =
-            $"Configuration file (default: {DaemonSettingInputs.FileVariable}, else {DaemonSettingInputs.SystemFile} " +
+            $"Configuration file (default: {DaemonConfigSources.FileVariable}, else {DaemonConfigSources.SystemFile} " +
         "for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
         HelpName = "FILE",
     };
@@ -28,7 +28,7 @@ internal static class ConfigCommand
         {
             CreateShow(commandLine), CreateCheck(commandLine), CreateReload(commandLine), CreateSample(commandLine),
         };
-        commandLine.Bind(command, _ => new FileOptions(null), ShowAsync);
+        commandLine.Bind(command, _ => new ConfigFileOptions(null), ShowAsync);
         return command;
     }
 
@@ -36,7 +36,7 @@ internal static class ConfigCommand
     /// Shows the running daemon's settings. Reads the configuration file instead if one is given or no daemon is
     /// running.
     /// </summary>
-    public static async Task<ExitCode> ShowAsync(FileOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(ConfigFileOptions options, CliSession session)
     {
         using var daemon = options.File is null ? await ConnectAsync(session, mayBeDenied: false) : null;
         var reply = daemon is null ? SettingMapper.Map(ReadSettings(options.File, session))
@@ -46,19 +46,19 @@ internal static class ConfigCommand
     }
 
     /// <summary>Reports errors in the configuration file, and whether the running daemon has loaded it.</summary>
-    public static async Task<ExitCode> CheckAsync(FileOptions options, Session session)
+    public static async Task<ExitCode> CheckAsync(ConfigFileOptions options, CliSession session)
     {
         using var daemon = await ConnectAsync(session, mayBeDenied: true);
         var running = daemon is null ? null
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         // The daemon has its own environment and may have been started with a different file.
         var settings = running is null || options.File is not null ? ReadSettings(options.File, session)
-            : NodeSettings.Read(DaemonSettingInputs.Empty with { File = running.File });
+            : NodeSettings.Read(DaemonConfigSources.Empty with { File = running.File });
         var isSame = running?.File == settings.Input.File;
         return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
 
-    public static async Task<ExitCode> ReloadAsync(NoOptions options, Session session)
+    public static async Task<ExitCode> ReloadAsync(NoOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ReloadSettingsAsync(new ReloadSettingsRequest(), daemon.Unary());
@@ -71,7 +71,7 @@ internal static class ConfigCommand
         return ExitCode.Ok;
     }
 
-    private static Task<ExitCode> PrintSampleAsync(NoOptions options, Session session)
+    private static Task<ExitCode> PrintSampleAsync(NoOptions options, CliSession session)
     {
         session.Print("config-sample", json => json.WriteString("text", SampleConfig.Generate()), text =>
         {
@@ -80,13 +80,13 @@ internal static class ConfigCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private static NodeSettings ReadSettings(string? file, Session session) =>
-        NodeSettings.Read(DaemonSettingInputs.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
+    private static NodeSettings ReadSettings(string? file, CliSession session) =>
+        NodeSettings.Read(DaemonConfigSources.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
 
     /// <summary>
     /// Connects to the daemon. Returns null if it is not running, or on any failure if <c>mayBeDenied</c> is set.
     /// </summary>
-    private static async Task<DaemonConnection?> ConnectAsync(Session session, bool mayBeDenied)
+    private static async Task<DaemonConnection?> ConnectAsync(CliSession session, bool mayBeDenied)
     {
         try
         {
@@ -102,7 +102,7 @@ internal static class ConfigCommand
     {
         var file = CreateFileOption();
         var command = new Command("show", "Show all settings and their sources") { file };
-        commandLine.Bind(command, parsed => new FileOptions(parsed.GetValue(file)), ShowAsync);
+        commandLine.Bind(command, parsed => new ConfigFileOptions(parsed.GetValue(file)), ShowAsync);
         return command;
     }
 
@@ -114,7 +114,7 @@ internal static class ConfigCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("check", "Check the configuration and report all errors") { file };
-        commandLine.Bind(command, parsed => new FileOptions(parsed.GetValue(file)), CheckAsync);
+        commandLine.Bind(command, parsed => new ConfigFileOptions(parsed.GetValue(file)), CheckAsync);
         return command;
     }
 

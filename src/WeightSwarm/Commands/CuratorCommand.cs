@@ -11,18 +11,18 @@ internal static class CuratorCommand
     /// <param name="Scope">Prefix of model names; empty for all.</param>
     /// <param name="BudgetBytes">0 for no limit.</param>
     /// <param name="TermS">Seconds from now; 0 for no expiry.</param>
-    internal sealed record AddOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
+    internal sealed record AddCuratorOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
 
     /// <param name="Node">A node id or a prefix of one.</param>
     /// <param name="SinceMs">Models added from this time on are dropped; 0 drops none.</param>
-    internal sealed record RemoveOptions(string Node, ulong SinceMs);
+    internal sealed record RemoveCuratorOptions(string Node, ulong SinceMs);
 
-    internal sealed record ListOptions;
+    internal sealed record ListCuratorsOptions;
 
     public static Command Create(CommandLine commandLine)
     {
         var list = new Command("list", "List the curators and how much each has added");
-        commandLine.Bind(list, _ => new ListOptions(), ListAsync);
+        commandLine.Bind(list, _ => new ListCuratorsOptions(), ListAsync);
         return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
             CreateAdd(commandLine), CreateRemove(commandLine), list,
@@ -54,7 +54,7 @@ internal static class CuratorCommand
         {
             node, scope, budget, term,
         };
-        commandLine.Bind(command, parsed => new AddOptions(
+        commandLine.Bind(command, parsed => new AddCuratorOptions(
             parsed.GetRequiredValue(node), parsed.GetValue(scope) ?? "", parsed.GetValue(budget),
             parsed.GetValue(term)), AddAsync);
         return command;
@@ -72,7 +72,7 @@ internal static class CuratorCommand
         };
         var command = new Command(
             "remove", "Revoke a curator's rights immediately (requires the founder's key)") { node, since };
-        commandLine.Bind(command, parsed => new RemoveOptions(
+        commandLine.Bind(command, parsed => new RemoveCuratorOptions(
             parsed.GetRequiredValue(node), parsed.GetValue(since)), RemoveAsync);
         return command;
     }
@@ -92,13 +92,13 @@ internal static class CuratorCommand
         return 0;
     }
 
-    private static async Task<ExitCode> ListAsync(ListOptions options, Session session)
+    private static async Task<ExitCode> ListAsync(ListCuratorsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ListCuratorsAsync(new ListCuratorsRequest(), daemon.Unary()));
     }
 
-    private static async Task<ExitCode> AddAsync(AddOptions options, Session session)
+    private static async Task<ExitCode> AddAsync(AddCuratorOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.AddCuratorAsync(new AddCuratorRequest
@@ -110,7 +110,7 @@ internal static class CuratorCommand
         }, daemon.Unary()));
     }
 
-    private static async Task<ExitCode> RemoveAsync(RemoveOptions options, Session session)
+    private static async Task<ExitCode> RemoveAsync(RemoveCuratorOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.RemoveCuratorAsync(
@@ -121,7 +121,7 @@ internal static class CuratorCommand
         return Print(session, reply);
     }
 
-    private static ExitCode Print(Session session, CuratorsReply reply)
+    private static ExitCode Print(CliSession session, CuratorsReply reply)
     {
         session.Print("curators", json =>
         {

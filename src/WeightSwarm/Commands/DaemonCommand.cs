@@ -31,9 +31,9 @@ internal static class DaemonCommand
     }
 
     /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
-    public static async Task<ExitCode> RunAsync(Options options, Session session, DaemonRunner daemon)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session, DaemonRunner daemon)
     {
-        var input = DaemonSettingInputs.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
+        var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
         if (settings.Faults.Count > 0) throw CreateSettingsError(settings.Faults);
         try
@@ -47,7 +47,7 @@ internal static class DaemonCommand
         }
     }
 
-    private static DaemonOptions ToDaemonOptions(NodeSettings settings, Session session)
+    private static DaemonOptions ToDaemonOptions(NodeSettings settings, CliSession session)
     {
         var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<object>(SettingTable.Listen) : null;
         var proxy = settings.GetAll<Uri>(SettingTable.HubProxy).FirstOrDefault()?.AbsoluteUri ?? "";
@@ -69,9 +69,9 @@ internal static class DaemonCommand
             DhtNodes = settings.GetAll<string>(SettingTable.DhtNodes) is { IsEmpty: false } nodes ? [.. nodes] : [],
             Proxies = new ProxySettings
             {
-                Configured = new ProxyVariables(
+                Configured = new ProxyEnvironmentVariables(
                     proxy, proxy, string.Join(',', settings.GetAll<string>(SettingTable.HubNoProxy))),
-                Inherited = ProxyVariables.FromEnvironment(session.Terminal.Environment),
+                Inherited = ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment),
             },
         };
     }

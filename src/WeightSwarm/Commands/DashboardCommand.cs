@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>dashboard</c>: manages access to the dashboard and the metrics from other machines.</summary>
 internal static class DashboardCommand
 {
-    internal sealed record ShowOptions;
+    internal sealed record DashboardStatusOptions;
 
     internal sealed record CredentialOptions(bool Remove);
 
@@ -22,11 +22,11 @@ internal static class DashboardCommand
                 commandLine, "token", "Print a new token for reading /metrics from other machines, replacing the old",
                 "Revoke the token without creating another", SetTokenAsync),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        commandLine.Bind(command, _ => new DashboardStatusOptions(), ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(DashboardStatusOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new ShowDashboardRequest { User = RemoteAccessReport.LocateUser(session) };
@@ -34,7 +34,7 @@ internal static class DashboardCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetPasswordAsync(CredentialOptions options, Session session)
+    public static async Task<ExitCode> SetPasswordAsync(CredentialOptions options, CliSession session)
     {
         // Connect first, so that nobody types a password twice for a daemon that is not running.
         using var daemon = await session.ConnectAsync();
@@ -48,7 +48,7 @@ internal static class DashboardCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetTokenAsync(CredentialOptions options, Session session)
+    public static async Task<ExitCode> SetTokenAsync(CredentialOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetMetricsTokenRequest
@@ -64,7 +64,7 @@ internal static class DashboardCommand
 
     private static Command CreateCredentialCommand(
         CommandLine commandLine, string name, string description, string removal,
-        Func<CredentialOptions, Session, Task<ExitCode>> run)
+        Func<CredentialOptions, CliSession, Task<ExitCode>> run)
     {
         var remove = new Option<bool>("--remove") { Description = removal };
         var command = new Command(name, description) { remove };

@@ -30,7 +30,7 @@ internal static class DoctorCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Session session, HostMachine machine)
+    public static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)
     {
         var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
         diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))];
@@ -55,7 +55,7 @@ internal static class DoctorCommand
         return needAttention > 0 ? ExitCode.NeedsAttention : ExitCode.Ok;
     }
 
-    private static async Task<Findings> DiagnoseAsync(Session session, HostMachine machine)
+    private static async Task<Findings> DiagnoseAsync(CliSession session, HostMachine machine)
     {
         var check = new SystemdServiceCheck(machine, session.DaemonFolder, session.Cancellation);
         var warnings = (await check.CheckEnabledAsync()).Select(DiagnosticMapper.Map);
@@ -69,7 +69,7 @@ internal static class DoctorCommand
         {
             var folder = check.CheckStateFolder();
             var settings = NodeSettings.Read(
-                DaemonSettingInputs.Resolve(null, session.DaemonFolder, session.Terminal.Environment));
+                DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment));
             List<Diagnostic> diagnostics =
             [
                 await check.DiagnoseUnreachableAsync(e), .. folder ?? [],

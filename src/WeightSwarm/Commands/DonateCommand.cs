@@ -60,7 +60,7 @@ internal static class DonateCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Size is not { } size) return await ShowAsync(session);
         var request = new DonateRequest
@@ -77,8 +77,8 @@ internal static class DonateCommand
 
     /// <summary>Donates a folder. If the sandboxed service cannot write there, offers to open it first.</summary>
     public static Task<DonationsReply> DonateAsync(
-        DonateRequest request, bool yes, Session session, HostMachine machine) =>
-        new ServiceFolderOpener(session, machine, yes).WriteAsync(request.Path, async folder =>
+        DonateRequest request, bool yes, CliSession session, HostMachine machine) =>
+        new FolderAccessGranter(session, machine, yes).WriteAsync(request.Path, async folder =>
         {
             using var daemon = await session.ConnectAsync();
             session.BeginChange("weightswarm donations");
@@ -93,7 +93,7 @@ internal static class DonateCommand
         Arity = ArgumentArity.Zero,
     };
 
-    private static async Task<ExitCode> ShowAsync(Session session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());

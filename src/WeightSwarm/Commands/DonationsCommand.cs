@@ -15,7 +15,7 @@ internal static class DonationsCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());

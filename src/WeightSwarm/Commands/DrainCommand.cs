@@ -32,7 +32,7 @@ internal static class DrainCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         if (options.ShouldConfirm && session.CanAsk)
@@ -51,11 +51,11 @@ internal static class DrainCommand
         return ExitCode.Ok;
     }
 
-    private static void Print(Session session, DrainReply reply) => session.Print("drain",
+    private static void Print(CliSession session, DrainReply reply) => session.Print("drain",
         json => NodeDrainReport.WriteDrain(json, reply),
         text => NodeDrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
 
-    private static void Confirm(Session session, DrainReply now)
+    private static void Confirm(CliSession session, DrainReply now)
     {
         var text = session.Terminal.CreateErrorOutput();
         text.Line(now.SlicesLeft == 0

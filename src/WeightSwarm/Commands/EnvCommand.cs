@@ -42,7 +42,7 @@ internal static class EnvCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());

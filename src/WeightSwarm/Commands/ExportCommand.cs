@@ -15,12 +15,12 @@ internal static class ExportCommand
     private static readonly Dictionary<string, ExportTargetTool> _targets = new()
     {
         // If Hugging Face reports that a model does not exist, its clients do not fall back to the cache.
-        ["hf-cache"] = new(KnownModelFolders.HuggingFace, ExportFileSelector.ForHubCache, name =>
+        ["hf-cache"] = new(KnownToolCaches.HuggingFace, ExportFileSelector.ForHubCache, name =>
             $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
         ["ollama"] = new(
-            KnownModelFolders.Ollama, ExportFileSelector.ForOllama, name => $"Run it with 'ollama run {name}'"),
+            KnownToolCaches.Ollama, ExportFileSelector.ForOllama, name => $"Run it with 'ollama run {name}'"),
         ["lmstudio"] = new(
-            KnownModelFolders.LmStudio, ExportFileSelector.ForLmStudio, name => $"LM Studio lists it as {name}"),
+            KnownToolCaches.LmStudio, ExportFileSelector.ForLmStudio, name => $"LM Studio lists it as {name}"),
     };
 
     /// <summary>
@@ -70,7 +70,7 @@ internal static class ExportCommand
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         var target = _targets[options.To];
         var folder = options.Folder ?? GetDefaultFolder(target.Tool, session);
@@ -92,22 +92,22 @@ internal static class ExportCommand
         }
     }
 
-    private static string GetDefaultFolder(string tool, Session session)
+    private static string GetDefaultFolder(string tool, CliSession session)
     {
         var environment = session.CallerEnvironment;
-        return KnownModelFolders.FindActive(tool, environment, environment("HOME") ?? "")
+        return KnownToolCaches.FindActive(tool, environment, environment("HOME") ?? "")
             ?? throw new CliException(
                 ExitCode.Usage, "no-home",
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
-    private static ExternalToolModelWriter.ExportFileCounts Write(
+    private static ToolCacheWriter.ExportFileCounts Write(
         ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
-        Session session)
+        CliSession session)
     {
         using var tree = new ExportFolderTree(session.Caller?.Id ?? 0);
         var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
-        return new ExternalToolModelWriter(folder, tree, exporter).Write(layout, session.Cancellation);
+        return new ToolCacheWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }
 
     /// <summary>
@@ -134,8 +134,8 @@ internal static class ExportCommand
     }
 
     private static void Print(
-        Session session, string to, string folder, LocateReply model, ToolCacheLayout layout,
-        ExternalToolModelWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
+        CliSession session, string to, string folder, LocateReply model, ToolCacheLayout layout,
+        ToolCacheWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.

@@ -29,17 +29,17 @@ internal static class FindCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = await CreateRequestAsync(options.Query, session);
         var reply = await daemon.Client.FindAsync(request, daemon.Unary(_timeout));
         session.Print("find",
-            json => WriteJson(json, reply), text => FindReport.Write(text, reply));
+            json => WriteJson(json, reply), text => ModelSearchReport.Write(text, reply));
         return ExitCode.Ok;
     }
 
-    private static async Task<FindRequest> CreateRequestAsync(string query, Session session)
+    private static async Task<FindRequest> CreateRequestAsync(string query, CliSession session)
     {
         // ORG/MODEL is treated as a name even if a folder with that path exists.
         if (Directory.Exists(query) && (query.StartsWith('.') || Path.IsPathRooted(query)))

@@ -22,7 +22,7 @@ internal static class HealthCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = options.Model }, daemon.Unary());
@@ -79,7 +79,7 @@ internal static class HealthCommand
         if (model.LastDrill is { } drill) TestRestoreReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
         WriteNextCopy(json, model.NextCopy);
-        DownloadOriginStatusFormatter.Write(json, model.Origin);
+        UpstreamStatusFormatter.Write(json, model.Origin);
     }
 
     private static void WriteUnreachable(Utf8JsonWriter json, ModelHealth model)

@@ -52,7 +52,7 @@ internal static class HuggingFaceAddRunner
 
     /// <summary>Downloads and adds models, or previews them.</summary>
     /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
-    public static async Task<ExitCode> RunAsync(AddCommand.Options options, Session session)
+    public static async Task<ExitCode> RunAsync(AddCommand.Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var requests = options.Models
@@ -62,10 +62,10 @@ internal static class HuggingFaceAddRunner
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
-                preview.MergeFrom(await JobWaitNotices.PreviewAsync(daemon, session, request));
+                preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
             var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
-            if (options.DryRun) return AddPreviewReport.Print(session, preview);
+            if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
             // A catalogued model is already public and needs no confirmation.
             if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
             if (options.WithNeeded || asks && MissingModelDependencies.AskToAdd(session, needed))
@@ -75,7 +75,7 @@ internal static class HuggingFaceAddRunner
     }
 
     /// <summary>Creates a request to add a required model, with all files of its latest revision.</summary>
-    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
+    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
         return CreateRequest(own with { Files = [] }, model, session);
@@ -86,10 +86,11 @@ internal static class HuggingFaceAddRunner
     /// </summary>
     /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> FetchAsync(
-        DaemonConnection daemon, Session session, IReadOnlyList<AddRequest> requests, IReadOnlyList<AddResult> earlier)
+        DaemonConnection daemon, CliSession session, IReadOnlyList<AddRequest> requests,
+        IReadOnlyList<AddResult> earlier)
     {
         var jobs = new ConcurrentDictionary<string, JobInfo>();
-        var notices = session.Terminal.ErrorIsTerminal ? null : new JobWaitNotices(session);
+        var notices = session.Terminal.ErrorIsTerminal ? null : new JobWaitReasonPrinter(session);
         try
         {
             // Start all jobs now, so that the terminal can be closed before the first one finishes.
@@ -149,7 +150,7 @@ internal static class HuggingFaceAddRunner
     }
 
     private static ExitCode Print(
-        Session session, IReadOnlyList<AddRequest> requests, ModelAddOutcome[] outcomes,
+        CliSession session, IReadOnlyList<AddRequest> requests, ModelAddOutcome[] outcomes,
         IReadOnlyList<AddResult> earlier)
     {
         if (outcomes is [{ Problem: { } only }] && earlier.Count == 0) throw only;
@@ -157,10 +158,11 @@ internal static class HuggingFaceAddRunner
         foreach (var (request, outcome) in requests.Zip(outcomes))
         {
             if (outcome.Problem is not { } problem) continue;
-            session.PrintMessage(AddPreviewReport.FormatProblem(request.Path, problem.Message));
+            session.PrintMessage(AddModelPreviewReport.FormatProblem(request.Path, problem.Message));
             if (worst == ExitCode.Ok) worst = problem.ExitCode;
         }
-        AddReport.Print(session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
+        AddedModelsReport.Print(
+            session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
         return worst;
     }
 
@@ -199,7 +201,7 @@ internal static class HuggingFaceAddRunner
     }
 
     private static AddRequest CreateRequest(
-        AddCommand.Options options, string model, Session session)
+        AddCommand.Options options, string model, CliSession session)
     {
         var isTorrent = TorrentArgument.IsTorrent(model);
         var unsupported = options.Origin.Length > 0 ? "--origin"
@@ -226,7 +228,7 @@ internal static class HuggingFaceAddRunner
                 FromTorrent = TorrentArgument.ToSource(model),
             };
         var environment = session.CallerEnvironment;
-        var proxy = ProxyVariables.FromEnvironment(environment);
+        var proxy = ProxyEnvironmentVariables.FromEnvironment(environment);
         return new AddRequest
         {
             // Makes a daemon without Hugging Face support report an invalid path.
@@ -242,7 +244,7 @@ internal static class HuggingFaceAddRunner
                 Endpoint = environment("HF_ENDPOINT") ?? "",
                 Files = { options.Files },
                 Token = HuggingFaceTokenFinder.Find(session, options.Hub.Length > 0),
-                Proxy = proxy == ProxyVariables.None ? null
+                Proxy = proxy == ProxyEnvironmentVariables.None ? null
                     : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
             },
         };

@@ -7,13 +7,13 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>labels</c>: shows or sets the owner and location labels that define failure domains.</summary>
 internal static class LabelsCommand
 {
-    internal sealed record ShowOptions;
+    internal sealed record ShowLabelsOptions;
 
     /// <param name="Operator">Empty clears the label; null keeps it.</param>
     /// <param name="Site">Empty clears the label; null keeps it.</param>
     /// <param name="Asn">0 clears the label; null keeps it.</param>
     /// <param name="Country">Empty clears the label; null keeps it.</param>
-    internal sealed record SetOptions(string? Operator, string? Site, uint? Asn, string? Country);
+    internal sealed record SetLabelsOptions(string? Operator, string? Site, uint? Asn, string? Country);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -21,18 +21,18 @@ internal static class LabelsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        commandLine.Bind(command, _ => new ShowLabelsOptions(), ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(ShowLabelsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         NodeLabelsReport.Print(session, await daemon.Client.ShowLabelsAsync(new ShowLabelsRequest(), daemon.Unary()));
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetAsync(SetOptions options, Session session)
+    public static async Task<ExitCode> SetAsync(SetLabelsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetLabelsRequest();
@@ -62,7 +62,7 @@ internal static class LabelsCommand
                 result.AddError(
                     "specify at least one of --operator NAME, --site NAME, --asn NUMBER and --country CODE");
         });
-        commandLine.Bind(command, parsed => new SetOptions(
+        commandLine.Bind(command, parsed => new SetLabelsOptions(
             parsed.GetValue(name), parsed.GetValue(site), parsed.GetValue(asn), parsed.GetValue(country)), SetAsync);
         return command;
     }
@@ -70,7 +70,7 @@ internal static class LabelsCommand
     private static Command CreateClear(CommandLine commandLine)
     {
         var command = new Command("clear", "Remove all labels");
-        commandLine.Bind(command, _ => new SetOptions("", "", 0, ""), SetAsync);
+        commandLine.Bind(command, _ => new SetLabelsOptions("", "", 0, ""), SetAsync);
         return command;
     }
 

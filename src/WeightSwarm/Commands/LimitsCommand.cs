@@ -7,16 +7,16 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>limits</c>: shows, sets and clears bandwidth limits, their schedules and the monthly cap.</summary>
 internal static class LimitsCommand
 {
-    internal sealed record ShowOptions;
+    internal sealed record ShowLimitsOptions;
 
     /// <param name="Up">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="Down">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="When">Time windows; empty for the default limit.</param>
     /// <param name="Monthly">Bytes per calendar month; 0 for unlimited, null for no change.</param>
-    internal sealed record SetOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
+    internal sealed record SetLimitsOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
 
     /// <param name="When">Time windows of the rule to remove; empty for all rules.</param>
-    internal sealed record ClearOptions(string[] When);
+    internal sealed record ClearLimitsOptions(string[] When);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -24,11 +24,11 @@ internal static class LimitsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        commandLine.Bind(command, _ => new ShowLimitsOptions(), ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(ShowLimitsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         BandwidthLimitsReport.Print(
@@ -36,7 +36,7 @@ internal static class LimitsCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetAsync(SetOptions options, Session session)
+    public static async Task<ExitCode> SetAsync(SetLimitsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetLimitsRequest { When = { options.When } };
@@ -47,7 +47,7 @@ internal static class LimitsCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> ClearAsync(ClearOptions options, Session session)
+    public static async Task<ExitCode> ClearAsync(ClearLimitsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new ClearLimitsRequest { When = { options.When } };
@@ -79,7 +79,7 @@ internal static class LimitsCommand
             else if (result.GetResult(when) is not null)
                 result.AddError("--when applies only to --up and --down: use --monthly without it");
         });
-        commandLine.Bind(command, parsed => new SetOptions(
+        commandLine.Bind(command, parsed => new SetLimitsOptions(
             parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? [], parsed.GetValue(monthly)),
             SetAsync);
         return command;
@@ -89,7 +89,7 @@ internal static class LimitsCommand
     {
         var when = CreateWhenOption("Remove only the rule for these times (default: all limits and the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
-        commandLine.Bind(command, parsed => new ClearOptions(parsed.GetValue(when) ?? []), ClearAsync);
+        commandLine.Bind(command, parsed => new ClearLimitsOptions(parsed.GetValue(when) ?? []), ClearAsync);
         return command;
     }
 

@@ -28,7 +28,7 @@ internal static class LsCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         if (options.Disks.Length > 0)
             return await OfflineDiskCommands.ListAsync(options.Disks, options.Verify, session);

@@ -12,7 +12,7 @@ internal static class MissingModelDependencies
 
     /// <summary>Previews the missing dependencies, transitively, and warns about any that cannot be added.</summary>
     public static async Task<IReadOnlyList<PreviewInfo>> FindAsync(
-        DaemonConnection daemon, Session session, PreviewReply preview, Func<string, AddRequest> createRequest)
+        DaemonConnection daemon, CliSession session, PreviewReply preview, Func<string, AddRequest> createRequest)
     {
         var found = new List<PreviewInfo>();
         var seen = preview.Models.Select(model => model.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -30,7 +30,7 @@ internal static class MissingModelDependencies
     }
 
     /// <summary>Asks whether to add the dependencies too. Returns false if there are none.</summary>
-    public static bool AskToAdd(Session session, IReadOnlyList<PreviewInfo> needed)
+    public static bool AskToAdd(CliSession session, IReadOnlyList<PreviewInfo> needed)
     {
         if (needed.Count == 0) return false;
         var text = session.Terminal.CreateErrorOutput();
@@ -42,12 +42,12 @@ internal static class MissingModelDependencies
     }
 
     private static async Task<PreviewInfo?> TryPreviewAsync(
-        DaemonConnection daemon, Session session, PreviewInfo model, NeededInfo needed,
+        DaemonConnection daemon, CliSession session, PreviewInfo model, NeededInfo needed,
         Func<string, AddRequest> createRequest)
     {
         try
         {
-            return (await JobWaitNotices.PreviewAsync(daemon, session, createRequest(needed.Model))).Models[0];
+            return (await JobWaitReasonPrinter.PreviewAsync(daemon, session, createRequest(needed.Model))).Models[0];
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {

@@ -9,16 +9,16 @@ internal static class ModelsToSharePrompt
 {
     /// <summary>Shows a numbered list and reads one answer.</summary>
     /// <exception cref="CliException">The answer is not a valid selection.</exception>
-    public static ImmutableArray<LocalModelSharingCandidate> Ask(
-        Session session, ImmutableArray<LocalModelSharingCandidate> rows, bool isPrivateNetwork)
+    public static ImmutableArray<DiscoveredModelRow> Ask(
+        CliSession session, ImmutableArray<DiscoveredModelRow> rows, bool isPrivateNetwork)
     {
         var error = session.Terminal.Error;
-        AdoptReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
+        DiscoveredModelsReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
         foreach (var row in rows.Where(row => row.Status.Licence.Length > 0))
             session.PrintMessage($"{row.Title} has no local licence; Hugging Face gives {row.Status.Licence}");
         foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
-        session.PrintMessage(PublishingMessages.DescribeAudience(isPrivateNetwork));
+        session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
         error.Flush();

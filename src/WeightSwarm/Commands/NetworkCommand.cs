@@ -11,13 +11,13 @@ internal static class NetworkCommand
     private static readonly TimeSpan _charterTimeout = TimeSpan.FromSeconds(10), _peerTimeout = TimeSpan.FromSeconds(3),
         _dhtTimeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(200);
 
-    internal sealed record CreateOptions(
+    internal sealed record CreateNetworkOptions(
         string Name, uint Copies, string Timings, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
         bool Yes);
 
-    internal sealed record JoinOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
+    internal sealed record JoinNetworkOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
 
-    internal sealed record ShowOptions;
+    internal sealed record ShowNetworkOptions;
 
     public static Command Create(CommandLine commandLine)
     {
@@ -25,14 +25,14 @@ internal static class NetworkCommand
             "network", "Show, create, join, change or leave a network")
         {
             CreateCreate(commandLine), CreateJoin(commandLine), CreateShow(commandLine),
-            NetworkSetCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
-            NetworkOfferCommand.Create(commandLine), CuratorCommand.Create(commandLine),
+            SetNetworkRulesCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
+            OfferModelsCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), ShowWithHintsAsync);
+        commandLine.Bind(command, _ => new ShowNetworkOptions(), ShowWithHintsAsync);
         return command;
     }
 
-    public static async Task<ExitCode> CreateAsync(CreateOptions options, Session session)
+    public static async Task<ExitCode> CreateAsync(CreateNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new CreateNetworkRequest
@@ -50,11 +50,11 @@ internal static class NetworkCommand
         session.BeginChange("weightswarm network");
         var reply = await daemon.Client.CreateNetworkAsync(request, daemon.Streaming());
         Print(session, reply, left);
-        if (reply.HasLocalModels) await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: !options.Yes);
+        if (reply.HasLocalModels) await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: !options.Yes);
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> JoinAsync(JoinOptions options, Session session)
+    public static async Task<ExitCode> JoinAsync(JoinNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer, At = { options.At } };
@@ -74,7 +74,7 @@ internal static class NetworkCommand
         var waits = session is { Json: false, Terminal.OutIsTerminal: true };
         Print(session, waits ? await WaitForPeersAsync(daemon, session, reply) : reply, left);
         if (reply.HasLocalModels)
-            await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: options is { Yes: false, Offer: null });
+            await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: options is { Yes: false, Offer: null });
         return ExitCode.Ok;
     }
 
@@ -103,7 +103,7 @@ internal static class NetworkCommand
     /// network's details and warnings.
     /// </summary>
     private static async Task<NetworkReply> WaitForPeersAsync(
-        DaemonConnection daemon, Session session, NetworkReply reply)
+        DaemonConnection daemon, CliSession session, NetworkReply reply)
     {
         session.AfterInterrupt = "the daemon is still joining; 'weightswarm network' shows the status";
         var clock = session.Terminal.Clock;
@@ -121,14 +121,14 @@ internal static class NetworkCommand
         return reply;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(ShowNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
     /// <summary>Runs plain <c>network</c>: shows the network and hints. Succeeds even if none is joined.</summary>
-    private static async Task<ExitCode> ShowWithHintsAsync(ShowOptions options, Session session)
+    private static async Task<ExitCode> ShowWithHintsAsync(ShowNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = new NetworkReply();
@@ -183,7 +183,7 @@ internal static class NetworkCommand
         {
             name, copies, timings, domains, slice, isPrivate, fromCurrent, yes,
         };
-        commandLine.Bind(command, parsed => new CreateOptions(
+        commandLine.Bind(command, parsed => new CreateNetworkOptions(
             parsed.GetRequiredValue(name), parsed.GetValue(copies), parsed.GetValue(timings) ?? "",
             parsed.GetValue(domains) ?? "", parsed.GetValue(slice), parsed.GetValue(isPrivate),
             parsed.GetValue(fromCurrent), parsed.GetValue(yes)),
@@ -211,14 +211,14 @@ internal static class NetworkCommand
             "and may be repeated",
             HelpName = "HOST:PORT",
         };
-        var (all, includePrivate) = NetworkOfferCommand.CreateAllOptions("--offer-all");
+        var (all, includePrivate) = OfferModelsCommand.CreateAllOptions("--offer-all");
         var command = new Command("join", "Join a network using an invite; this node keeps all its files")
         {
             invite, at, yes, offer, all, includePrivate,
         };
-        commandLine.Bind(command, parsed => new JoinOptions(
+        commandLine.Bind(command, parsed => new JoinNetworkOptions(
             string.Join(' ', parsed.GetRequiredValue(invite)), parsed.GetValue(yes),
-            NetworkOfferCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate),
+            OfferModelsCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate),
             parsed.GetValue(at) ?? []), JoinAsync);
         return command;
     }
@@ -226,11 +226,11 @@ internal static class NetworkCommand
     private static Command CreateShow(CommandLine commandLine)
     {
         var command = new Command("show", "Show the network and its rules");
-        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        commandLine.Bind(command, _ => new ShowNetworkOptions(), ShowAsync);
         return command;
     }
 
-    public static ExitCode Print(Session session, NetworkReply reply, LeavePreview? left = null)
+    public static ExitCode Print(CliSession session, NetworkReply reply, LeavePreview? left = null)
     {
         session.Print("network",
             json =>

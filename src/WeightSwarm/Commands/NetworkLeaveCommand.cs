@@ -27,7 +27,7 @@ internal static class NetworkLeaveCommand
     /// </summary>
     /// <exception cref="CliException">The owner did not confirm.</exception>
     public static async Task<LeavePreview> ConfirmAsync(
-        DaemonConnection daemon, Session session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)
+        DaemonConnection daemon, CliSession session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)
     {
         var preview = await daemon.Client.PreviewLeaveAsync(new PreviewLeaveRequest(), daemon.Unary());
         preview.Warnings.AddRange(getWarnings(preview));
@@ -41,7 +41,7 @@ internal static class NetworkLeaveCommand
         };
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var left = await ConfirmAsync(daemon, session, options.Yes, _ => []);

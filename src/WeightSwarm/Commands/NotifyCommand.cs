@@ -6,11 +6,11 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>notify</c>: manages the recipients of problem notifications.</summary>
 internal static class NotifyCommand
 {
-    internal sealed record ShowOptions;
+    internal sealed record ListRecipientsOptions;
 
     /// <param name="Address">The address as typed.</param>
     /// <param name="Alive">Send heartbeats instead of problem notifications.</param>
-    internal sealed record AddOptions(string Address, bool Alive);
+    internal sealed record AddRecipientOptions(string Address, bool Alive);
 
     /// <param name="Address">Empty for all recipients.</param>
     internal sealed record RecipientOptions(string Address);
@@ -21,11 +21,11 @@ internal static class NotifyCommand
         {
             CreateAdd(commandLine), CreateTest(commandLine), CreateRemove(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
+        commandLine.Bind(command, _ => new ListRecipientsOptions(), ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
+    public static async Task<ExitCode> ShowAsync(ListRecipientsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
@@ -37,7 +37,7 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> AddAsync(AddOptions options, Session session)
+    public static async Task<ExitCode> AddAsync(AddRecipientOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new AddReceiverRequest { Address = ResolveAddress(options.Address), ForLife = options.Alive };
@@ -46,7 +46,7 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> RemoveAsync(RecipientOptions options, Session session)
+    public static async Task<ExitCode> RemoveAsync(RecipientOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new RemoveReceiverRequest { Address = options.Address };
@@ -54,7 +54,7 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> TestAsync(RecipientOptions options, Session session)
+    public static async Task<ExitCode> TestAsync(RecipientOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new TestReceiversRequest { Address = options.Address };
@@ -82,7 +82,7 @@ internal static class NotifyCommand
         };
         var command = new Command("add", "Add a recipient for problem notifications") { address, alive };
         commandLine.Bind(
-            command, parsed => new AddOptions(parsed.GetValue(address)!, parsed.GetValue(alive)), AddAsync);
+            command, parsed => new AddRecipientOptions(parsed.GetValue(address)!, parsed.GetValue(alive)), AddAsync);
         return command;
     }
 

@@ -20,11 +20,11 @@ internal static class OfflineDiskCommands
         AllowMultipleArgumentsPerToken = true,
     };
 
-    public static async Task<ExitCode> ListAsync(string[] disks, bool verify, Session session)
+    public static async Task<ExitCode> ListAsync(string[] disks, bool verify, CliSession session)
     {
         List<string> warnings = [];
         var models = await RunAsync(session, warnings, report =>
-            Task.FromResult(DiskModelListing.List(disks, verify, report, warnings.Add, session.Cancellation)));
+            Task.FromResult(ModelCoverageOnDisks.List(disks, verify, report, warnings.Add, session.Cancellation)));
         OfflineDiskReport.Print(session, models, verify, warnings);
         return ExitCode.Ok;
     }
@@ -35,10 +35,11 @@ internal static class OfflineDiskCommands
     /// </summary>
     /// <exception cref="CliException">The operation failed, or byte ranges are missing.</exception>
     public static async Task<RestoreResult> RestoreAsync(
-        RestoreRequest request, string[] disks, List<string> warnings, Session session)
+        RestoreRequest request, string[] disks, List<string> warnings, CliSession session)
     {
         var started = session.Terminal.Clock.GetTimestamp();
-        var writer = Session.IsRoot && !request.Verify ? RestoreWriter.Choose(request.Folder, false, session) : null;
+        var writer = CliSession.IsRoot && !request.Verify
+            ? RestoreFolderAccess.Choose(request.Folder, false, session) : null;
         if (writer is { IsDenied: true, IsRootOnly: false }) throw writer.CreateDeniedError();
         // Recovery must also work onto a new disk, which only root can write to.
         var (user, restored) = writer is { IsDenied: true }
@@ -53,7 +54,7 @@ internal static class OfflineDiskCommands
     }
 
     private static async Task<T> RunAsync<T>(
-        Session session, List<string> warnings, Func<Action<RestoreProgress>, Task<T>> work)
+        CliSession session, List<string> warnings, Func<Action<RestoreProgress>, Task<T>> work)
     {
         try
         {

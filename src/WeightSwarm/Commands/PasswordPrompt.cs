@@ -7,7 +7,7 @@ internal static class PasswordPrompt
 
     /// <summary>Asks twice on a terminal, without echo; otherwise reads one line from standard input.</summary>
     /// <exception cref="CliException">There is no input, or the two entries differ.</exception>
-    public static async Task<string> ReadNewAsync(Session session)
+    public static async Task<string> ReadNewAsync(CliSession session)
     {
         if (!session.Terminal.InIsTerminal)
             return await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation)
@@ -20,7 +20,7 @@ internal static class PasswordPrompt
             ExitCode.Usage, "usage", "the two passwords differ, so nothing was changed: run the command again");
     }
 
-    private static async Task<string> AskAsync(Session session, string prompt)
+    private static async Task<string> AskAsync(CliSession session, string prompt)
     {
         await session.Terminal.Error.WriteAsync(prompt);
         try

@@ -25,7 +25,7 @@ internal static class PauseCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new PauseRequest { Seconds = options.Seconds };

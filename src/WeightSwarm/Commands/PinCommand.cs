@@ -31,7 +31,7 @@ internal static class PinCommand
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new PinRequest { Model = options.Model };

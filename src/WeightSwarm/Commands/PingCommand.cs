@@ -28,7 +28,7 @@ internal static class PingCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         var seconds = options.Seconds == 0 ? DefaultSeconds : Math.Min(options.Seconds, MaxSeconds);
         try

@@ -41,7 +41,7 @@ internal static class PlanCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         if (options.WhatIf.Length > 0)

@@ -7,15 +7,15 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>proposals</c>: lists the models that members have proposed, and accepts or refuses them.</summary>
 internal static class ProposalsCommand
 {
-    internal sealed record ListOptions;
+    internal sealed record ListProposalsOptions;
 
     /// <param name="Model">Name, name@revision or info-hash.</param>
     /// <param name="Copies">0 for the proposed number.</param>
-    internal sealed record AcceptOptions(string Model, uint Copies);
+    internal sealed record AcceptProposalOptions(string Model, uint Copies);
 
     /// <param name="Model">Name, name@revision or info-hash.</param>
     /// <param name="Reason">Shown to the proposer.</param>
-    internal sealed record RefuseOptions(string Model, string Reason);
+    internal sealed record RefuseProposalOptions(string Model, string Reason);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -23,7 +23,7 @@ internal static class ProposalsCommand
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
-        commandLine.Bind(command, _ => new ListOptions(), ListAsync);
+        commandLine.Bind(command, _ => new ListProposalsOptions(), ListAsync);
         return command;
     }
 
@@ -36,7 +36,8 @@ internal static class ProposalsCommand
             model, copies,
         };
         commandLine.Bind(
-            command, parsed => new AcceptOptions(parsed.GetRequiredValue(model), parsed.GetValue(copies)), AcceptAsync);
+            command, parsed => new AcceptProposalOptions(parsed.GetRequiredValue(model), parsed.GetValue(copies)),
+            AcceptAsync);
         return command;
     }
 
@@ -50,18 +51,18 @@ internal static class ProposalsCommand
             Required = true,
         };
         var command = new Command("refuse", "Refuse a proposed model (requires a curator's key)") { model, reason };
-        commandLine.Bind(command, parsed => new RefuseOptions(
+        commandLine.Bind(command, parsed => new RefuseProposalOptions(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(reason)), RefuseAsync);
         return command;
     }
 
-    private static async Task<ExitCode> ListAsync(ListOptions options, Session session)
+    private static async Task<ExitCode> ListAsync(ListProposalsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ProposalsAsync(new ProposalsRequest(), daemon.Unary()));
     }
 
-    private static async Task<ExitCode> AcceptAsync(AcceptOptions options, Session session)
+    private static async Task<ExitCode> AcceptAsync(AcceptProposalOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptProposalAsync(
@@ -72,14 +73,14 @@ internal static class ProposalsCommand
         return Print(session, reply);
     }
 
-    private static async Task<ExitCode> RefuseAsync(RefuseOptions options, Session session)
+    private static async Task<ExitCode> RefuseAsync(RefuseProposalOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.RefuseProposalAsync(
             new RefuseProposalRequest { Model = options.Model, Reason = options.Reason }, daemon.Unary()));
     }
 
-    private static ExitCode Print(Session session, ProposalsReply reply)
+    private static ExitCode Print(CliSession session, ProposalsReply reply)
     {
         session.Print(
             "proposals", json => json.WriteObjects("proposals", reply.Proposals, Write),

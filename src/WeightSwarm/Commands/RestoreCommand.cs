@@ -40,7 +40,7 @@ internal static class RestoreCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         if (options.Disks.Length > 0) return await RunFromDisksAsync(options, session);
         using var daemon = await session.ConnectAsync();
@@ -52,18 +52,18 @@ internal static class RestoreCommand
             session.PrintHint(
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
                 "that `weightswarm limits` shows.");
-        if (options.Verify) return RestoreVerifyReport.Print(session, result);
+        if (options.Verify) return RestoreVerificationReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
         return ExitCode.Ok;
     }
 
-    private static async Task<ExitCode> RunFromDisksAsync(Options options, Session session)
+    private static async Task<ExitCode> RunFromDisksAsync(Options options, CliSession session)
     {
         if (!options.Verify) session.AfterInterrupt = "run the same command to resume";
         List<string> warnings = [];
         var result = await OfflineDiskCommands.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
-        if (options.Verify) return RestoreVerifyReport.Print(session, result);
+        if (options.Verify) return RestoreVerificationReport.Print(session, result);
         PrintRestored(session, result, warnings);
         return ExitCode.Ok;
     }
@@ -78,7 +78,7 @@ internal static class RestoreCommand
     };
 
     private static void PrintRestored(
-        Session session, RestoreResult result, List<string>? warnings = null) => session.Print("restore",
+        CliSession session, RestoreResult result, List<string>? warnings = null) => session.Print("restore",
         json =>
         {
             ModelJsonFields.WriteObject(json, result.Model);
@@ -97,7 +97,7 @@ internal static class RestoreCommand
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
 
-    private static void PrintDrill(Session session, RestoreResult result)
+    private static void PrintDrill(CliSession session, RestoreResult result)
     {
         var drill = result.Drill ?? throw DaemonErrorMapper.NoResult("restore --drill");
         session.Print("restore-drill",
@@ -115,15 +115,15 @@ internal static class RestoreCommand
     /// target folder or may have access that the user lacks, and for a test restore.
     /// </summary>
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
-        DaemonConnection daemon, Options options, Session session, ProgressDisplay.ProgressCallback report)
+        DaemonConnection daemon, Options options, CliSession session, ProgressDisplay.ProgressCallback report)
     {
         var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
         if (options.Drill || (session.Caller?.Id ?? FileOwner.CurrentUserId) == daemonUser)
             return await RestoreInDaemonAsync(daemon, options, report);
-        var writer = RestoreWriter.Choose(options.Folder, options.Verify, session);
+        var writer = RestoreFolderAccess.Choose(options.Folder, options.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
         if (writer.IsDenied && !options.Verify
-            && (writer.HasUserLink || daemonUser == 0 && Session.IsRoot && !writer.IsRootOnly))
+            && (writer.HasUserLink || daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly))
             throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
         try
@@ -135,7 +135,7 @@ internal static class RestoreCommand
         {
             // An older daemon can only write the files itself.
         }
-        var created = Session.IsRoot && !options.Verify ? new RestoredFileOwnerChanger(options.Folder) : null;
+        var created = CliSession.IsRoot && !options.Verify ? new RestoredFileOwnerChanger(options.Folder) : null;
         try
         {
             var restored = await RestoreInDaemonAsync(daemon, options, report);
@@ -149,7 +149,7 @@ internal static class RestoreCommand
     }
 
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreHereAsync(
-        DaemonConnection daemon, Options options, UnixUser? user, Session session,
+        DaemonConnection daemon, Options options, UnixUser? user, CliSession session,
         ProgressDisplay.ProgressCallback report)
     {
         var (request, clock) = (CreateRequest(options), session.Terminal.Clock);
@@ -159,7 +159,7 @@ internal static class RestoreCommand
         using var call = daemon.Client.Transfer(daemon.Streaming());
         try
         {
-            var client = await RestoreTransferClient.OpenAsync(call, request, session.Cancellation);
+            var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
             var isOverCap = client.IsOverCap && !options.Verify;
             using var rights = FileUserImpersonation.Become(user);
             var result = await client.RunAsync(request, clock, at => report(

@@ -15,7 +15,7 @@ internal static class ResumeCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         PauseReport.Print(session, "resume", await daemon.Client.ResumeAsync(new ResumeRequest(), daemon.Unary()));

@@ -24,7 +24,7 @@ internal static class ServiceCommand
             CreateStatus(commandLine, machine),
         };
 
-    public static async Task<ExitCode> InstallAsync(InstallOptions options, Session session, HostMachine machine)
+    public static async Task<ExitCode> InstallAsync(InstallOptions options, CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -48,7 +48,7 @@ internal static class ServiceCommand
         return code;
     }
 
-    public static async Task<ExitCode> UninstallAsync(UninstallOptions options, Session session, HostMachine machine)
+    public static async Task<ExitCode> UninstallAsync(UninstallOptions options, CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -58,7 +58,7 @@ internal static class ServiceCommand
         return code;
     }
 
-    public static Task<ExitCode> StatusAsync(StatusOptions options, Session session, HostMachine machine)
+    public static Task<ExitCode> StatusAsync(StatusOptions options, CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         return PrintStatusAsync(session, CreateInstaller(session, machine));
@@ -111,10 +111,10 @@ internal static class ServiceCommand
     private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];
 
-    private static ServiceInstaller CreateInstaller(Session session, HostMachine machine) =>
+    private static ServiceInstaller CreateInstaller(CliSession session, HostMachine machine) =>
         new(machine, session.PrintMessage, session.Cancellation);
 
-    private static void RejectStateOption(Session session)
+    private static void RejectStateOption(CliSession session)
     {
         if (session.StateOption is null) return;
         throw new CliException(ExitCode.Usage, "usage",
@@ -122,7 +122,7 @@ internal static class ServiceCommand
             $"{SystemdServiceUnit.StateFolder}: leave out --state");
     }
 
-    private static async Task<ExitCode> PrintStatusAsync(Session session, ServiceInstaller installer)
+    private static async Task<ExitCode> PrintStatusAsync(CliSession session, ServiceInstaller installer)
     {
         var (installed, path) = (installer.IsInstalled, installer.UnitPath);
         var (active, enabled) = (await installer.QueryAsync("is-active"), await installer.QueryAsync("is-enabled"));

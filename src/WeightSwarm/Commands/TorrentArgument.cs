@@ -15,9 +15,9 @@ internal static class TorrentArgument
 
     /// <exception cref="CliException">The file is too large.</exception>
     public static bool IsTorrent(string argument) =>
-        TorrentInputDetector.IsMagnet(argument) || TryReadTorrent(argument) is not null;
+        TorrentOrMagnetDetector.IsMagnet(argument) || TryReadTorrent(argument) is not null;
 
-    public static TorrentSource ToSource(string argument) => TorrentInputDetector.IsMagnet(argument)
+    public static TorrentSource ToSource(string argument) => TorrentOrMagnetDetector.IsMagnet(argument)
         ? new TorrentSource { Magnet = argument }
         : new TorrentSource { Metainfo = ByteString.CopyFrom(TryReadTorrent(argument)) };
 
@@ -31,7 +31,7 @@ internal static class TorrentArgument
         try
         {
             var bytes = File.ReadAllBytes(path);
-            return TorrentInputDetector.IsTorrent(bytes) ? bytes : null;
+            return TorrentOrMagnetDetector.IsTorrent(bytes) ? bytes : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

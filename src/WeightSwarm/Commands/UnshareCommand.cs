@@ -33,7 +33,7 @@ internal static class UnshareCommand
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var model = options.Now ? await ConfirmAsync(options, session, daemon) : options.Model;
@@ -42,13 +42,13 @@ internal static class UnshareCommand
         var reply = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
         session.Print(
-            "unshare", json => UnshareReport.WriteJson(json, reply), text => UnshareReport.Write(text, reply));
+            "unshare", json => StopSharingReport.WriteJson(json, reply), text => StopSharingReport.Write(text, reply));
         return ExitCode.Ok;
     }
 
     /// <summary>Shows what would be lost and asks for confirmation on a terminal. Returns the model's id.</summary>
     /// <exception cref="CliException">The user did not confirm, or the daemon is too old.</exception>
-    private static async Task<string> ConfirmAsync(Options options, Session session, DaemonConnection daemon)
+    private static async Task<string> ConfirmAsync(Options options, CliSession session, DaemonConnection daemon)
     {
         var preview = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = options.Model, Now = true, Preview = true }, daemon.Unary());
@@ -57,7 +57,7 @@ internal static class UnshareCommand
                 $"the running daemon is too old for --now: it has unshared {preview.Name} and is waiting for other " +
                 "copies. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
-        UnshareReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
+        StopSharingReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
         return options.Yes || !session.CanAsk || AddCommand.AskYesNo(session, "Delete it?") ? preview.InfoHashV2
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }

@@ -26,7 +26,7 @@ internal static class VerifyCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         session.AfterInterrupt = "the daemon verifies all data periodically; 'weightswarm status' shows when";

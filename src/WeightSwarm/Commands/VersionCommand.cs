@@ -22,7 +22,7 @@ internal static class VersionCommand
         return command;
     }
 
-    public static Task<ExitCode> RunAsync(Options options, Session session)
+    public static Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         var parts = Parts;
         session.Print("version",

@@ -18,7 +18,7 @@ internal static class WatchMode
     /// <summary>Binds a read-only command and adds the --watch option.</summary>
     public static void Bind<TOptions>(
         CommandLine commandLine, Command command, Func<ParseResult, TOptions> options,
-        Func<TOptions, Session, Task<ExitCode>> run)
+        Func<TOptions, CliSession, Task<ExitCode>> run)
     {
         var watch = new Option<bool>("--watch", "-w")
         {
@@ -31,7 +31,7 @@ internal static class WatchMode
     }
 
     /// <summary>Returns the exit code of the last refresh and leaves its output on the terminal.</summary>
-    private static async Task<ExitCode> RunAsync(Session session, Func<Session, Task<ExitCode>> render)
+    private static async Task<ExitCode> RunAsync(CliSession session, Func<CliSession, Task<ExitCode>> render)
     {
         var terminal = session.Terminal;
         if (session.Json || !terminal.OutIsTerminal || terminal.Environment("TERM") == "dumb")
@@ -73,7 +73,7 @@ internal static class WatchMode
     }
 
     private static async Task<(ExitCode Code, string Text)> CaptureAsync(
-        Session session, Func<Session, Task<ExitCode>> render)
+        CliSession session, Func<CliSession, Task<ExitCode>> render)
     {
         using var text = new StringWriter { NewLine = "\n" };
         var code = await render(session.WithTerminal(session.Terminal with { Out = text }));

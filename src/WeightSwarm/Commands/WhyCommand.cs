@@ -16,7 +16,7 @@ internal static class WhyCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.WhyAsync(new WhyRequest { Model = options.Model }, daemon.Unary());

@@ -50,7 +50,7 @@ internal sealed class DaemonConnection : IDisposable
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied
-            && stateFolder == StateFolder.SystemPath && GroupSocketConnector.IsAvailable)
+            && stateFolder == StateFolder.SystemPath && UnixGroupSocketConnector.IsAvailable)
         {
             return await OpenAsNewMemberAsync(path, clock, cancellation);
         }
@@ -66,15 +66,15 @@ internal sealed class DaemonConnection : IDisposable
     {
         try
         {
-            await using var probe = await GroupSocketConnector.ConnectAsync(cancellation);
+            await using var probe = await UnixGroupSocketConnector.ConnectAsync(cancellation);
         }
         catch (SocketException e)
         {
             throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode);
         }
         return new DaemonConnection(
-            ControlChannel.Open(GroupSocketConnector.ConnectAsync), RealPaths.Resolve(StateFolder.SystemPath), clock,
-            cancellation);
+            ControlChannel.Open(UnixGroupSocketConnector.ConnectAsync), RealPaths.Resolve(StateFolder.SystemPath),
+            clock, cancellation);
     }
 
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>

@@ -11,7 +11,7 @@ internal static class HuggingFaceTokenFinder
     /// Returns the access token, or an empty string. Under sudo, tries the invoking user's and then root's. Ignores
     /// token files if the server is not Hugging Face's own.
     /// </summary>
-    public static string Find(Session session, bool isOtherHub)
+    public static string Find(CliSession session, bool isOtherHub)
     {
         var environment = session.CallerEnvironment;
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")

@@ -61,7 +61,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     {
         // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
         // partial copy.
-        if (Session.IsRoot && folder.User != 0 && !file.Donated && FileOwner.GetUserId(source) != folder.User)
+        if (CliSession.IsRoot && folder.User != 0 && !file.Donated && FileOwner.GetUserId(source) != folder.User)
             digest.Verify(file, source);
         // Creating the file also proves that this user may write here, before root creates a link.
         using (var target = folder.Run(name, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite)))
@@ -101,13 +101,13 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     }
 
     private static bool MayProtect(LocatedFileInfo file, SafeFileHandle source) =>
-        file.Donated && (Session.IsRoot || FileOwner.GetUserId(source) == FileOwner.CurrentUserId);
+        file.Donated && (CliSession.IsRoot || FileOwner.GetUserId(source) == FileOwner.CurrentUserId);
 
     private void Protect(SafeFileHandle file, SymlinkSafeFolder folder)
     {
         FileWriteProtection.Set(file);
         // The service's files are readable only by its group, but the other program must read them.
-        if (Session.IsRoot && FileOwner.GetUserId(file) == daemon && tree.GetRecipient(folder) != daemon)
+        if (CliSession.IsRoot && FileOwner.GetUserId(file) == daemon && tree.GetRecipient(folder) != daemon)
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | ReadByAll);
     }
 
@@ -148,7 +148,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 ExitCode.Refused, "other-volume",
                 $"'{folder.Path}' is on a different file system from '{file.Place}', so the file cannot be linked; "
                     + Alternatives),
-            HardLinkResult.NotPermitted when !Session.IsRoot => new CliException(
+            HardLinkResult.NotPermitted when !CliSession.IsRoot => new CliException(
                 ExitCode.Refused, "not-permitted",
                 $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
                 "sudo; the exported files will still be yours"),

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints bandwidth limits for <c>limits</c> and <c>status</c>.</summary>
 internal static class BandwidthLimitsReport
 {
-    public static void Print(Session session, LimitsReply reply) => session.Print(
+    public static void Print(CliSession session, LimitsReply reply) => session.Print(
         "limits", json => WriteFields(json, reply),
         text => WriteText(text, reply, session.Terminal.Clock));
 

@@ -31,7 +31,7 @@ internal static class DiagnosticReport
     }
 
     /// <summary>Adds any required sudo, program path and <c>--state</c> to a diagnostic's commands, for JSON.</summary>
-    public static TroubleInfo WithStateOption(Session session, TroubleInfo diagnostic)
+    public static TroubleInfo WithStateOption(CliSession session, TroubleInfo diagnostic)
     {
         if (session.Terminal.Commands is not { } commands) return diagnostic;
         var adjusted = diagnostic.Clone();

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Output;
 internal static class DonatedFolderReport
 {
     /// <summary>Prints the donated folders, the replicas being handed over before deletion, and the trash.</summary>
-    public static void Print(string command, Session session, DonationsReply reply) => session.Print(
+    public static void Print(string command, CliSession session, DonationsReply reply) => session.Print(
         command,
         json =>
         {

@@ -68,7 +68,8 @@ internal static class GitCommitProofReport
         var summary = proof.FilesCompared == 0 ? "no file contents in this run"
             : $"the contents of {Plural.Format(proof.FilesCompared, "file")}, " +
                 $"{ByteSize.FormatCompact(proof.BytesCompared)}";
-        if (proof.FilesCompared < small) summary += $"; {small - proof.FilesCompared} not fully stored on this node";
+        if (proof.FilesCompared < small)
+            summary += $"; {small - proof.FilesCompared} not fully stored on this node";
         return proof.FilesBySha256 == 0 ? summary
             : $"{summary}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
     }

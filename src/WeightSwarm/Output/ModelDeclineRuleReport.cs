@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints rules against hosting models (<c>decline</c>, <c>declined</c>, <c>accept</c>).</summary>
 internal static class ModelDeclineRuleReport
 {
-    public static void Print(string schema, Session session, DeclinedReply reply, Action<TextOutput> text) =>
+    public static void Print(string schema, CliSession session, DeclinedReply reply, Action<TextOutput> text) =>
         session.Print(
             schema,
             json =>

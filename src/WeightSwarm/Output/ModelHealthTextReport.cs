@@ -71,7 +71,7 @@ internal sealed class ModelHealthTextReport
 
     private static IEnumerable<ModelHealth> SortWorstFirst(IEnumerable<ModelHealth> models) => models
         .OrderBy(model => Array.IndexOf(_worstFirst, GetRisk(model)))
-        .ThenByDescending(DownloadOriginStatusFormatter.HasChanged).ThenBy(model => model.Missing is null)
+        .ThenByDescending(UpstreamStatusFormatter.HasChanged).ThenBy(model => model.Missing is null)
         .ThenBy(model => model.Counted).ThenByDescending(model => model.LossWithinAYear)
         .ThenBy(model => model.Name, StringComparer.Ordinal);
 
@@ -79,7 +79,7 @@ internal sealed class ModelHealthTextReport
     {
         var shown = text.GetShownCount(models.Count, MaxRows);
         var rows = text.IsTerminal
-            ? models.Take(shown) : models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged);
+            ? models.Take(shown) : models.OrderByDescending(UpstreamStatusFormatter.HasChanged);
         text.Line();
         text.Table(BuildTable(rows, text.IsWide, text.IsTerminal && models.TrueForAll(model => model.HasWhole)));
         if (shown < models.Count)
@@ -112,13 +112,13 @@ internal sealed class ModelHealthTextReport
     /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
-        var changed = _reply.Models.Where(DownloadOriginStatusFormatter.HasChanged)
+        var changed = _reply.Models.Where(UpstreamStatusFormatter.HasChanged)
             .OrderByDescending(m => m.Origin.SinceMs)
             .ToList();
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(shown))
-            text.Sentence($"{GetName(model)} {DownloadOriginStatusFormatter.DescribeChange(model, now)}");
+            text.Sentence($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
             text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
                 $"`weightswarm health --wide`");
@@ -159,7 +159,7 @@ internal sealed class ModelHealthTextReport
         var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. origin, .. estimate, .. more]);
         foreach (var model in rows)
         {
-            TableCell[] state = origin.Length > 0 ? [DownloadOriginStatusFormatter.FormatState(model)] : [];
+            TableCell[] state = origin.Length > 0 ? [UpstreamStatusFormatter.FormatState(model)] : [];
             TableCell[] wholeCopies = showsWhole ? [TableCell.FromNumber(model.Whole)] : [];
             TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model)] : [];
             TableCell[] rest = isWide
@@ -187,7 +187,7 @@ internal sealed class ModelHealthTextReport
         if (GetRisk(model) != "safe"
             && (model.Risk != UnreachableHolderFormatter.Risk || model.Counted < model.TargetCopies))
             yield return DescribeShortfall(model);
-        if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopiesFormatter.Describe(model);
+        if (model.HasWhole && model.Whole < model.Counted) yield return CompleteCopyCountFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);

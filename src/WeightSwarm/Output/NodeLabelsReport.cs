@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints a node's owner and location labels, and how many other nodes have the same ones.</summary>
 internal static class NodeLabelsReport
 {
-    public static void Print(Session session, LabelsReply reply) => session.Print(
+    public static void Print(CliSession session, LabelsReply reply) => session.Print(
         "labels",
         json =>
         {

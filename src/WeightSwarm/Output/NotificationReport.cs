@@ -5,12 +5,12 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the recipients of notifications.</summary>
 internal static class NotificationReport
 {
-    public static void Print(Session session, ReceiversReply reply) => session.Print(
+    public static void Print(CliSession session, ReceiversReply reply) => session.Print(
         "notify", json => json.WriteObjects("receivers", reply.Receivers, WriteFields),
         text => WriteText(text, reply, session.Terminal.Clock.GetUtcNow()));
 
     /// <summary>Prints each recipient's response to a test message.</summary>
-    public static void PrintTest(Session session, ReceiversReply reply) => session.Print(
+    public static void PrintTest(CliSession session, ReceiversReply reply) => session.Print(
         "notify-test",
         json => json.WriteObjects("receivers", reply.Receivers, (item, receiver) =>
         {

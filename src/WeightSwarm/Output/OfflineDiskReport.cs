@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 internal static class OfflineDiskReport
 {
     public static void Print(
-        Session session, IReadOnlyList<DiskModelListing> models, bool verified, IEnumerable<string> warnings)
+        CliSession session, IReadOnlyList<ModelCoverageOnDisks> models, bool verified, IEnumerable<string> warnings)
     {
         session.Print("ls-disks",
             json =>
@@ -40,14 +40,15 @@ internal static class OfflineDiskReport
         (range.FirstSlice == range.LastSlice
             ? $"(part {range.FirstSlice})" : $"(parts {range.FirstSlice}-{range.LastSlice})");
 
-    private static string GetState(DiskModelListing model, bool verified) => model.Missing switch
+    private static string GetState(ModelCoverageOnDisks model, bool verified) => model.Missing switch
     {
         null => "no-metadata",
         { Count: > 0 } => "partial",
         _ => verified ? "complete" : "unchecked",
     };
 
-    private static void WriteText(TextOutput text, IReadOnlyList<DiskModelListing> models, bool verified, bool isWide)
+    private static void WriteText(
+        TextOutput text, IReadOnlyList<ModelCoverageOnDisks> models, bool verified, bool isWide)
     {
         if (models.Count == 0)
         {
@@ -72,7 +73,7 @@ internal static class OfflineDiskReport
 
     private static string FormatSize(long? bytes) => bytes is null ? "-" : ByteSize.FormatCompact((ulong)bytes);
 
-    private static void WriteJson(Utf8JsonWriter json, DiskModelListing model, bool verified)
+    private static void WriteJson(Utf8JsonWriter json, ModelCoverageOnDisks model, bool verified)
     {
         json.WriteString("name", model.Entry?.Model);
         json.WriteString("revision", model.Entry?.Revision);

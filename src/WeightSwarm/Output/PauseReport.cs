@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints why a node is paused, for <c>pause</c>, <c>resume</c> and <c>status</c>.</summary>
 internal static class PauseReport
 {
-    public static void Print(Session session, string command, PauseReply reply) => session.Print(
+    public static void Print(CliSession session, string command, PauseReply reply) => session.Print(
         command,
         json =>
         {

@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints how the node is reached from outside its machine or container, and what is missing.</summary>
 internal static class RemoteAccessReport
 {
-    public static UserLocation LocateUser(Session session)
+    public static UserLocation LocateUser(CliSession session)
     {
         // CLIENT PORT SERVER PORT, see sshd(8).
         var (client, server) = session.CallerEnvironment("SSH_CONNECTION")?.Split(' ') is [var from, _, var to, _]
@@ -20,7 +20,7 @@ internal static class RemoteAccessReport
         };
     }
 
-    public static void Print(Session session, DashboardReply reply)
+    public static void Print(CliSession session, DashboardReply reply)
     {
         var local = FormattableString.Invariant($"http://127.0.0.1:{reply.Port}");
         session.Print("dashboard",
@@ -46,7 +46,7 @@ internal static class RemoteAccessReport
         PrintNextSteps(session, reply);
     }
 
-    public static void PrintToken(Session session, DashboardReply reply)
+    public static void PrintToken(CliSession session, DashboardReply reply)
     {
         session.Print(
             "dashboard-token", json => json.WriteString("token", reply.Token), text => text.Unwrapped(reply.Token));
@@ -56,7 +56,7 @@ internal static class RemoteAccessReport
     }
 
     /// <summary>Prints what the user must still do to reach the dashboard from outside, if anything.</summary>
-    public static void PrintNextSteps(Session session, DashboardReply reply)
+    public static void PrintNextSteps(CliSession session, DashboardReply reply)
     {
         var inContainer = Container.IsSet(session.Terminal.Environment);
         if (reply.Listen.Length == 0)
@@ -81,7 +81,7 @@ internal static class RemoteAccessReport
     }
 
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>
-    public static void PrintEndpointHint(Session session, DashboardReply reply)
+    public static void PrintEndpointHint(CliSession session, DashboardReply reply)
     {
         var inContainer = Container.IsSet(session.Terminal.Environment);
         var isOpen = reply is { EndpointUrl.Length: > 0, EndpointPrivate: false };

@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints settings, their sources and their errors for <c>config</c>.</summary>
 internal static class SettingsReport
 {
-    public static void Print(Session session, SettingsReply reply, bool isRunning) => session.Print(
+    public static void Print(CliSession session, SettingsReply reply, bool isRunning) => session.Print(
         "config", json => WriteFields(json, reply, isRunning), text =>
         {
             text.Line($"Configuration file: {FormatFile(reply)}");
@@ -26,7 +26,7 @@ internal static class SettingsReport
     /// Prints the errors in the configuration file as read by this command, and whether the running daemon has loaded
     /// it. <paramref name="running"/> is null if no daemon uses this file.
     /// </summary>
-    public static ExitCode PrintCheck(Session session, SettingsReply read, SettingsReply? running)
+    public static ExitCode PrintCheck(CliSession session, SettingsReply read, SettingsReply? running)
     {
         var isNewer = running is not null && read.HasFile
             && new DateTimeOffset(File.GetLastWriteTimeUtc(read.File)).ToUnixTimeMilliseconds() > (long)running.ReadMs;
@@ -57,7 +57,7 @@ internal static class SettingsReport
     }
 
     /// <summary>Confirms a reload and lists the settings that need a restart.</summary>
-    public static void PrintReload(Session session, SettingsReply reply) => session.Print(
+    public static void PrintReload(CliSession session, SettingsReply reply) => session.Print(
         "config", json => WriteFields(json, reply, isRunning: true), text =>
         {
             text.Line($"Reloaded the settings. Configuration file: {FormatFile(reply)}");

@@ -31,7 +31,7 @@ internal sealed class TextOutput
     public bool IsWide { get; init; }
 
     /// <summary>Adds sudo, <c>--state</c> etc. to suggested commands, except in tables and unwrapped lines.</summary>
-    public SuggestedCommands? Commands { get; init; }
+    public SuggestedCommandRewriter? Commands { get; init; }
 
     /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>
     public bool IsTerminal => _width != int.MaxValue;

@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the result of <c>plan --what-if</c>.</summary>
 internal static class WhatIfPlanPrinter
 {
-    public static void Print(Session session, WhatIfReply reply) => session.Print(
+    public static void Print(CliSession session, WhatIfReply reply) => session.Print(
         "plan-what-if", json => WriteJson(json, reply), text => WriteText(text, reply));
 
     private static void WriteJson(Utf8JsonWriter json, WhatIfReply reply)

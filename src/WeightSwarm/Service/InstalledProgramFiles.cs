@@ -28,11 +28,11 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
         var target = machine.ResolvePath(CopiedFolder);
         var (staging, old) = (target + ".new", target + ".old");
         Remove(staging);
-        WorldReadableFiles.CopyFolder(machine.ProgramFolder, staging);
+        WorldReadableFileWriter.CopyFolder(machine.ProgramFolder, staging);
         var bundlesDotnet = machine.DotnetFolder is { } dotnet && !_knownDotnetFolders.Contains(dotnet);
         if (bundlesDotnet)
             foreach (var part in new[] { "host", "shared" })
-                WorldReadableFiles.CopyFolder($"{machine.DotnetFolder}/{part}", $"{staging}/dotnet/{part}");
+                WorldReadableFileWriter.CopyFolder($"{machine.DotnetFolder}/{part}", $"{staging}/dotnet/{part}");
         // A running program keeps its open files when they are replaced by renaming.
         Remove(old);
         if (Directory.Exists(target)) Directory.Move(target, old);
@@ -57,11 +57,11 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
     {
         var command = machine.ResolvePath(Command);
         var program = CopiedFolder + "/weightswarm";
-        WorldReadableFiles.CreateFolder(Path.GetDirectoryName(command)!);
+        WorldReadableFileWriter.CreateFolder(Path.GetDirectoryName(command)!);
         // Delete first, so as never to write through a symbolic link.
         File.Delete(command);
         if (bundlesDotnet)
-            WorldReadableFiles.Write(
+            WorldReadableFileWriter.Write(
                 command, $"#!/bin/sh\nDOTNET_ROOT={CopiedFolder}/dotnet exec {program} \"$@\"\n", isExecutable: true);
         else
             File.CreateSymbolicLink(command, machine.ResolvePath(program));

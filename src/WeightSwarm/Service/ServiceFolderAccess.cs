@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Service;
 internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line)
 {
     /// <summary>The folder's volume if that has no file owners; otherwise null.</summary>
-    public OwnerlessVolume? Volume { get; init; }
+    public FatOrNtfsVolume? Volume { get; init; }
 
     /// <summary>The ACL entries that the service needs to reach the folder.</summary>
     public IReadOnlyList<ServiceAcl> Acls { get; init; } = [];
@@ -47,7 +47,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (await GetOwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
         var owner = await GetOwnerAsync(folder);
-        var volume = await OwnerlessVolume.FindAsync(machine, FindNearestFolder(folder), cancellation);
+        var volume = await FatOrNtfsVolume.FindAsync(machine, FindNearestFolder(folder), cancellation);
         if (owner is not (null or ServiceInstaller.User) && volume is null)
         {
             if (IsDonation(folder))

@@ -87,7 +87,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         if (FileExists(SystemdServiceUnit.PackagedPath))
             log($"{SystemdServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
         var grants = FileExists(SystemdFolderAccessDropIn.Path) ? $", {SystemdFolderAccessDropIn.Path}" : "";
-        var settings = FileExists(DaemonSettingInputs.SystemFile) ? $", {DaemonSettingInputs.SystemFile}" : "";
+        var settings = FileExists(DaemonConfigSources.SystemFile) ? $", {DaemonConfigSources.SystemFile}" : "";
         log($"kept {SystemdServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
     }
 
@@ -118,16 +118,16 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     /// <summary>Writes a sample configuration file unless one exists.</summary>
     private void WriteSettings()
     {
-        if (FileExists(DaemonSettingInputs.SystemFile)) return;
-        WorldReadableFiles.Write(machine.ResolvePath(DaemonSettingInputs.SystemFile), SampleConfig.Generate());
-        log($"wrote {DaemonSettingInputs.SystemFile}, which documents every setting");
+        if (FileExists(DaemonConfigSources.SystemFile)) return;
+        WorldReadableFileWriter.Write(machine.ResolvePath(DaemonConfigSources.SystemFile), SampleConfig.Generate());
+        log($"wrote {DaemonConfigSources.SystemFile}, which documents every setting");
     }
 
     private async Task WriteUnitAsync()
     {
         if (!UsesPackagedUnit)
         {
-            WorldReadableFiles.Write(machine.ResolvePath(SystemdServiceUnit.Path), await GetUnitAsync());
+            WorldReadableFileWriter.Write(machine.ResolvePath(SystemdServiceUnit.Path), await GetUnitAsync());
             log($"wrote {SystemdServiceUnit.Path}");
         }
         else if (FileExists(SystemdServiceUnit.Path))
@@ -151,7 +151,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         foreach (var folder in readable)
             foreach (var line in await _folders.OpenAsync(folder)) grants.Add(line);
         if (!grants.IsEmpty)
-            WorldReadableFiles.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
+            WorldReadableFileWriter.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
     }
 
     private async Task<SystemdFolderAccessDropIn> ReadGrantsAsync()

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Setup;
 
 /// <summary>Offers the machine's disks and a size, and donates the space.</summary>
-internal sealed class DonationStep(Session session, HostMachine machine, SetupPrompt prompt)
+internal sealed class DonationStep(CliSession session, HostMachine machine, SetupPrompt prompt)
 {
     /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
     public static void Validate(SetupOptions options)

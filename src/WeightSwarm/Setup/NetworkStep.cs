@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Setup;
 
 /// <summary>Joins or creates a network, unless the node already has one.</summary>
-internal sealed class NetworkStep(Session session, SetupPrompt prompt)
+internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
 {
     /// <summary>Returns the result of contacting the members; null if no invite was used.</summary>
     /// <exception cref="CliException">The options describe a network other than the current one.</exception>
@@ -50,7 +50,7 @@ internal sealed class NetworkStep(Session session, SetupPrompt prompt)
         var request = new JoinNetworkRequest { Invite = text, At = { at, FindAtOptions(text) } };
         var reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         if (reply.HasLocalModels && current is null)
-            await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: false);
+            await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: false);
         return reply.Join;
     }
 
@@ -66,7 +66,7 @@ internal sealed class NetworkStep(Session session, SetupPrompt prompt)
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.CreateNetworkAsync(
             new CreateNetworkRequest { Name = name, Private = isPrivate }, daemon.Streaming());
-        if (reply.HasLocalModels) await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: false);
+        if (reply.HasLocalModels) await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: false);
     }
 
     private static void RequireSame(SetupOptions options, NetworkInfo current)

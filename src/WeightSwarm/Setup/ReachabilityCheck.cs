@@ -18,7 +18,7 @@ internal static class ReachabilityCheck
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15), _poll = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits up to 15 s for a result if there are members that can give one.</summary>
-    public static async Task<Reachability> RunAsync(Session session, JoinOutcome? join)
+    public static async Task<Reachability> RunAsync(CliSession session, JoinOutcome? join)
     {
         using var daemon = await session.ConnectAsync();
         var clock = session.Terminal.Clock;

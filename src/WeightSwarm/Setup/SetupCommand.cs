@@ -70,11 +70,11 @@ internal static class SetupCommand
         return option;
     }
 
-    private static async Task<ExitCode> RunAsync(SetupOptions options, Session session, HostMachine machine)
+    private static async Task<ExitCode> RunAsync(SetupOptions options, CliSession session, HostMachine machine)
     {
         RejectConflicts(options);
         var prompt = new SetupPrompt(session, options.Yes);
-        var access = new UserAccessStep(session, machine, prompt);
+        var access = new GroupMembershipStep(session, machine, prompt);
         DonationStep.Validate(options);
         await access.ValidateAsync(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
@@ -123,7 +123,7 @@ internal static class SetupCommand
     }
 
     private static async Task AcknowledgeSingleCopyAsync(
-        bool? answer, StatusReply status, Session session, SetupPrompt prompt)
+        bool? answer, StatusReply status, CliSession session, SetupPrompt prompt)
     {
         var isAlone = status is { Network.CharterKnown: true, NodesKnown: 0 };
         if (answer is null && isAlone && !SetupReport.HasSingleCopy(status))
@@ -143,7 +143,7 @@ internal static class SetupCommand
     }
 
     /// <summary>Returns the node's status, waiting for a daemon that is still starting.</summary>
-    private static async Task<StatusReply> GetStatusAsync(Session session)
+    private static async Task<StatusReply> GetStatusAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         for (var isFirst = true; ; isFirst = false)

@@ -4,7 +4,7 @@ using WeightSwarm.Cli.Connection;
 namespace WeightSwarm.Cli.Setup;
 
 /// <summary>Asks the questions of <c>setup</c>. Without a terminal or with <c>--yes</c>, defaults apply.</summary>
-internal sealed class SetupPrompt(Session session, bool yes)
+internal sealed class SetupPrompt(CliSession session, bool yes)
 {
     public const string AfterInterrupt = "the finished steps are kept; run the same command again to continue";
 

@@ -16,7 +16,8 @@ internal static class SetupReport
 
     /// <summary>Prints the result. <paramref name="user"/> is the account that has access, or null.</summary>
     public static void Print(
-        Session session, StatusReply status, Reachability reachability, string? user, IReadOnlyList<string> warnings) =>
+        CliSession session, StatusReply status, Reachability reachability, string? user,
+        IReadOnlyList<string> warnings) =>
         session.Print("setup",
             json =>
             {

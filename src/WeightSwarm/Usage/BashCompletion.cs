@@ -3,7 +3,7 @@ namespace WeightSwarm.Cli.Usage;
 internal static class BashCompletion
 {
     /// <summary>Returns the bash completion script, for the shell to source.</summary>
-    public static string Generate(CommandUsage program)
+    public static string Generate(CommandHelpInfo program)
     {
         var common = program.Options.Where(option => option.IsGlobal).SelectMany(option => option.Names);
         var script = new StringBuilder($$"""
@@ -55,7 +55,7 @@ internal static class BashCompletion
     }
 
     /// <summary>Returns the shell statements that set a command's completions, apart from the global options.</summary>
-    private static IEnumerable<string> GetStatements(CommandUsage usage)
+    private static IEnumerable<string> GetStatements(CommandHelpInfo usage)
     {
         var options = usage.Options.Where(option => !option.IsGlobal).SelectMany(option => option.Names).ToArray();
         if (options.Length > 0) yield return $"options+=' {string.Join(' ', options)}'";
@@ -68,7 +68,7 @@ internal static class BashCompletion
     }
 
     /// <summary>Returns every option that takes a value, keyed by its command and name.</summary>
-    private static IEnumerable<(string Key, ArgumentValueUsage Value)> GetValueOptions(CommandUsage program) =>
+    private static IEnumerable<(string Key, ArgumentHelpInfo Value)> GetValueOptions(CommandHelpInfo program) =>
         from usage in program.All
         from option in usage.Options
         where option.Value is not null

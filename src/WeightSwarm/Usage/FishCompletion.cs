@@ -5,7 +5,7 @@ internal static class FishCompletion
 {
     private const string Complete = "complete --command weightswarm --condition";
 
-    public static string Generate(CommandUsage program)
+    public static string Generate(CommandHelpInfo program)
     {
         var commands = string.Join(' ', program.All.Skip(1).Select(command => Quote(command.CommandPath)));
         var script = new StringBuilder($"""
@@ -38,7 +38,7 @@ internal static class FishCompletion
         return script.ToString();
     }
 
-    private static void AppendOption(StringBuilder script, string condition, OptionUsage option)
+    private static void AppendOption(StringBuilder script, string condition, OptionHelpInfo option)
     {
         script.Append($"{Complete} {Quote(condition)}");
         foreach (var name in option.Names)
@@ -49,7 +49,7 @@ internal static class FishCompletion
         script.Append(FormatDescription(option.Description));
     }
 
-    private static string FormatValues(ArgumentValueUsage value) => value switch
+    private static string FormatValues(ArgumentHelpInfo value) => value switch
     {
         { Choices.Count: > 0 } => $" --arguments {Quote(string.Join(' ', value.Choices))}",
         { IsPath: true } => " --force-files",

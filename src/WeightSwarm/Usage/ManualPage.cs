@@ -62,7 +62,7 @@ internal static class ManualPage
 
         """;
 
-    public static string Generate(CommandUsage program, string version)
+    public static string Generate(CommandHelpInfo program, string version)
     {
         var page = new StringBuilder($"""
             .TH WEIGHTSWARM 1 "" "WeightSwarm {version}" "User Commands"
@@ -89,7 +89,7 @@ internal static class ManualPage
         return page.Append(Footer).ToString();
     }
 
-    private static void AppendCommand(StringBuilder page, CommandUsage command)
+    private static void AppendCommand(StringBuilder page, CommandHelpInfo command)
     {
         page.Append($".SS {Escape(command.CommandPath[1..])}");
         if (command.Options.Any(option => !option.IsGlobal)) page.Append(" [OPTION]...");
@@ -104,7 +104,7 @@ internal static class ManualPage
         foreach (var option in command.Options.Where(option => !option.IsGlobal)) AppendOption(page, option);
     }
 
-    private static void AppendOption(StringBuilder page, OptionUsage option)
+    private static void AppendOption(StringBuilder page, OptionHelpInfo option)
     {
         var names = string.Join(", ", option.Names.Select(name => $"\\fB{Escape(name)}\\fR"));
         var value = option.Value is { } filled ? $" \\fI{Escape(filled.Name)}\\fR" : "";

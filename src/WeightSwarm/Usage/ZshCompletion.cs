@@ -4,7 +4,7 @@ namespace WeightSwarm.Cli.Usage;
 internal static class ZshCompletion
 {
     /// <summary>Returns the script, to source or save as <c>_weightswarm</c> in a folder on <c>fpath</c>.</summary>
-    public static string Generate(CommandUsage program)
+    public static string Generate(CommandHelpInfo program)
     {
         var script = new StringBuilder($$"""
             #compdef weightswarm
@@ -23,7 +23,8 @@ internal static class ZshCompletion
             """).ToString();
     }
 
-    private static void AppendFunction(StringBuilder script, CommandUsage command, IEnumerable<OptionUsage> options)
+    private static void AppendFunction(
+        StringBuilder script, CommandHelpInfo command, IEnumerable<OptionHelpInfo> options)
     {
         var name = "_weightswarm" + command.CommandPath.Replace(' ', '_');
         script.Append($"{name}() {{\n");
@@ -51,14 +52,14 @@ internal static class ZshCompletion
         script.Append("\n}\n");
     }
 
-    private static string FormatSpec(OptionUsage option, string name)
+    private static string FormatSpec(OptionHelpInfo option, string name)
     {
         var text = option.Description.Replace("\\", "\\\\").Replace("[", "\\[").Replace("]", "\\]").Replace(":", "\\:");
         if (option.Value is not { } value) return $"{name}[{text}]";
         return $"{(value.Repeats ? "*" : "")}{name}=[{text}]:{value.Name}:{GetAction(value)}";
     }
 
-    private static string GetAction(ArgumentValueUsage value) => value switch
+    private static string GetAction(ArgumentHelpInfo value) => value switch
     {
         { Choices.Count: > 0 } => $"({string.Join(' ', value.Choices)})",
         { IsPath: true } => "_files",

@@ -82,7 +82,7 @@ public class PlannerBenchmarks
     {
         var busiest = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
         return view.Nodes.SetItem(
-            busiest, view.Nodes[busiest] with { AbsentSinceMs = _now.MonotonicMs - Timings.Real.GraceMs - 1 });
+            busiest, view.Nodes[busiest] with { AbsentSinceMs = _now.MonotonicMs - TimingProfile.Real.GraceMs - 1 });
     }
 
     private static SwarmView WithLocations(SwarmView view) => view with
@@ -107,7 +107,7 @@ public class PlannerBenchmarks
         {
             Version = 1,
             Self = CreateId(0),
-            Policy = new Policy(target, Timings.Real, FailureDomainRule.Subnet, 1L << 30),
+            Policy = new Policy(target, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30),
             EpochSalt = Hash256.Compute("salt"u8),
             Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NetworkMemberSnapshot
             {

@@ -22,10 +22,10 @@ internal static class SyntheticCatalogue
         for (var number = first; number < end; number++)
         {
             var entry = CreateEntry(number);
-            inbox.Post(new CoreInput.Publish(RecordEnvelopeCodec.Write(
+            inbox.Post(new CoreInput.RecordPublishRequested(RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 1, nowMs,
                 GossipRecordSet.CatalogueTtlMs)));
-            inbox.Post(new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(Slices), InPlace: false));
+            inbox.Post(new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(Slices), InPlace: false));
         }
         await inbox.QueryAsync(_ => true, CancellationToken.None);
     }

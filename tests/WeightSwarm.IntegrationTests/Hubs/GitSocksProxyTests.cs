@@ -17,7 +17,7 @@ public sealed class GitSocksProxyTests
         var options = new DaemonOptions { StateFolder = work.Path, ListenInterface = "missing0" };
         // Nothing listens at the URL's own address, so a direct connection would fail.
         var url = new UriBuilder($"{hub.Url}/org/model") { Host = "127.0.0.2" }.Uri;
-        var remote = new GitRemote(url, "", [IPAddress.Loopback]) { Connector = new BoundConnector(options) };
+        var remote = new GitRemote(url, "", [IPAddress.Loopback]) { Connector = new InterfaceBoundConnector(options) };
 
         await new GitCommitFetcher(new Clock(TimeProvider.System)).FetchAsync(
             remote, model.Commit, model.Paths, work.At("git"), TimeSpan.FromSeconds(30), CancellationToken.None);

@@ -27,9 +27,9 @@ public sealed class HubConnectionTests
         var model = new HubRepository(Model, ModelFolder.Create(work.At("model"), seed: 1, shards: 2, 1024));
         await using var hub = await HubUnderTest.StartAsync(model);
         using var proxy = new ProxyUnderTest(hub.Url);
-        var access = new HubAccess(Hub, "", new ProxyVariables("", proxy.Url, ""));
+        var access = new HubConnectionInfo(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
         var options = new DaemonOptions { StateFolder = work.Path };
-        using var origins = new DownloadOriginTracker(options, _clock, NullLogger<DownloadOriginTracker>.Instance);
+        using var origins = new WebSeedRegistry(options, _clock, NullLogger<WebSeedRegistry>.Instance);
 
         // The hub links its next page under its own address, as a mirror's upstream does.
         var found = await ReadAsync(Hub, options.WithCallerProxy(access.Proxy));
@@ -107,19 +107,20 @@ public sealed class HubConnectionTests
         // Shorter than the kernel's connect timeout of two minutes.
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
 
-        await using var stream = await new BoundConnector(CreateOptions("")).ConnectAsync(
+        await using var stream = await new InterfaceBoundConnector(CreateOptions("")).ConnectAsync(
             [silentEnd.Address, IPAddress.Loopback], silentEnd.Port, timeout.Token);
 
         Assert.Equal(working.LocalEndpoint, ((NetworkStream)stream).Socket.RemoteEndPoint);
     }
 
     private static DaemonOptions CreateOptions(string proxy) =>
-        new DaemonOptions { StateFolder = "/" }.WithCallerProxy(new ProxyVariables(proxy, proxy, ""));
+        new DaemonOptions { StateFolder = "/" }.WithCallerProxy(new ProxyEnvironmentVariables(proxy, proxy, ""));
 
     private static async Task<HuggingFaceModel> ReadAsync(string hub, DaemonOptions options)
     {
-        var target = new HuggingFaceModelReference(new HuggingFaceServer(new Uri(hub + "/")), Model, "");
-        using var client = new HuggingFaceClient(target, "", options, () => Timings.Real, _clock) { MaxAttempts = 1 };
+        var target = new HuggingFaceModelReference(new HuggingFaceServerUrl(new Uri(hub + "/")), Model, "");
+        using var client =
+            new HuggingFaceClient(target, "", options, () => TimingProfile.Real, _clock) { MaxAttempts = 1 };
         return await new HuggingFaceModelReader(client, target, hasToken: false).ReadAsync(CancellationToken.None);
     }
 }

@@ -21,26 +21,26 @@ internal sealed class OriginRig : IAsyncDisposable
 
     private readonly TempFolder _folder = new();
     private readonly WebSeedProxyServer _shim;
-    private readonly DownloadOriginWebSeed _link;
+    private readonly WebSeedAttacher _link;
 
     private OriginRig(TestTorrent torrent, OriginUnderTest origin, ITorrentEngine engine)
     {
         (Torrent, Origin, Probe) = (torrent, origin, new EngineProbe(engine));
         var options = new DaemonOptions { StateFolder = _folder.Make("state"), Listen = IPAddress.Loopback };
-        Tracker = new DownloadOriginTracker(
-            options, new Clock(TimeProvider.System), NullLogger<DownloadOriginTracker>.Instance)
+        Tracker = new WebSeedRegistry(
+            options, new Clock(TimeProvider.System), NullLogger<WebSeedRegistry>.Instance)
         {
-            Timings = Timings.Drill,
+            Timings = TimingProfile.Drill,
         };
         _shim = new WebSeedProxyServer(Tracker);
-        _link = new DownloadOriginWebSeed(Tracker, _shim, engine);
+        _link = new WebSeedAttacher(Tracker, _shim, engine);
         Content = CreateContent(torrent, origin.Url);
     }
 
     public TestTorrent Torrent { get; }
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
-    public DownloadOriginTracker Tracker { get; }
+    public WebSeedRegistry Tracker { get; }
     public ValidatedModelMetadata Content { get; }
 
     public string Folder => _folder.Make("ours");

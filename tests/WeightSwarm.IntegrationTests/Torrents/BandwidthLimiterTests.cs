@@ -51,7 +51,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         using var store = NodeStore.Open(_folder, TimeProvider.System);
         var clock = new Clock(TimeProvider.System);
         var settings = new LiveSettings(
-            NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
+            NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
         using var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
         await bandwidth.SetAsync(RateLimitSchedule.Unlimited.With(new RateLimitRule([], null, Limit)), default);
@@ -77,7 +77,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         using var store = NodeStore.Open(_folder, TimeProvider.System);
         var clock = new Clock(TimeProvider.System);
         var settings = new LiveSettings(
-            NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
+            NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
         using var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
         var consumer = new CountingConsumer();

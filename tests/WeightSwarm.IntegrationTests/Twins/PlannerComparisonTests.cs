@@ -14,7 +14,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
 {
     private const ulong Seeds = 10;
 
-    private static Timings Timings => TestbedSettings.Policy.Timings;
+    private static TimingProfile Timings => TestbedSettings.Policy.Timings;
 
     /// <summary>
     /// A node is considered offline after several missed probes. An overloaded node waits up to three times as long,

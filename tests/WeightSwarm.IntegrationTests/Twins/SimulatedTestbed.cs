@@ -142,7 +142,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
         var (drained, model) = (_world.Nodes[node], Added.ModelId);
         drained.UpdateDescription(draining: true);
         var held = SliceSet.Create(drained.Disk.Intact.Keys.Select(key => key.Slice));
-        drained.Handle(new CoreInput.ReleaseDemanded(
+        drained.Handle(new CoreInput.FreeSpaceRequestsChanged(
         [
             new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null,
                 ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(model, held)),

@@ -65,7 +65,7 @@ internal abstract class ChurnReleases(ChurnWorld world)
         ChurnNode node, (int Slice, int Node) key, ReplicaDeletionAttempt release) =>
         new ReplicaDeletionProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
 
-    private ReplicaDeletionInputs GetFacts((int Slice, int Node) key) => new()
+    private DeletionSafetyFacts GetFacts((int Slice, int Node) key) => new()
     {
         Target = world.Setting.Policy.Copies,
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])

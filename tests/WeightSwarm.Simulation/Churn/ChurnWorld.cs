@@ -48,7 +48,7 @@ internal sealed class ChurnWorld
     public ModelSurvey Survey { get; }
     public OutageCircuitBreaker Breaker { get; }
     public bool IsCircuitBreakerOpen { get; private set; }
-    public Timings Timings => Setting.Policy.Timings;
+    public TimingProfile Timings => Setting.Policy.Timings;
     public long NowMs { get; private set; }
     public long Events => _queue.Count;
     public Instant Now => new(NowMs, NowMs);

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// Marks the nodes whose absence is part of a correlated failure, using <see cref="CorrelatedFailures"/>.
+/// Marks the nodes whose absence is part of a correlated failure, using <see cref="CorrelatedFailureDetector"/>.
 /// </summary>
 internal sealed class CorrelatedFailureTracker(ChurnWorld world)
 {
@@ -27,7 +27,8 @@ internal sealed class CorrelatedFailureTracker(ChurnWorld world)
         var count = 0;
         foreach (var (offMs, _) in _silent) _sinceMs[count++] = offMs;
         _correlated.AsSpan(0, count).Clear();
-        CorrelatedFailures.Mark(_sinceMs.AsSpan(0, count), world.Present.Count, world.Timings.OnlineMs, _correlated);
+        CorrelatedFailureDetector.Mark(
+            _sinceMs.AsSpan(0, count), world.Present.Count, world.Timings.OnlineMs, _correlated);
         count = 0;
         foreach (var (_, number) in _silent)
             MarkCorrelated(

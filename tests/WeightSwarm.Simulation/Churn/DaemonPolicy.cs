@@ -224,7 +224,7 @@ internal sealed class DaemonPolicy : RepairPolicy
         ScheduleNextPass(node, plan);
     }
 
-    private void ScheduleNextPass(ChurnNode node, Plan plan)
+    private void ScheduleNextPass(ChurnNode node, ReplicationPlan plan)
     {
         if (World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs)
             Wake(node, node.OnSinceMs + World.Timings.StartupQuietMs);

@@ -220,7 +220,8 @@ internal sealed class GroupPolicy : RepairPolicy
                 node.NearDeficits[number] = GetReevaluationMs(steps[i]);
         }
         if (node.NearDeficits.Count == 0 || node.IsFull) return;
-        var next = ReplicationPlanExpiry.GetNextPassMs(CreateEmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(
+            CreateEmptyView(node), new ReplicationPlan(0, 0, [.. steps]), World.Now);
         if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
         if (GetNextEvaluationMs(node) is { } evaluationMs) Wake(node, evaluationMs);
     }

@@ -20,17 +20,18 @@ internal abstract class RepairPolicy(ChurnWorld world) : ChurnPolicy(world)
             if (claim.Fetcher != without && IsValid(claim, timeout))
                 claims++;
         var claimed = copies with { Claims = claims };
-        var (need, before) = (ReplicaNeedRule.ComputeNeed(claimed), ReplicaNeedRule.ComputeNeed(copies));
+        var (need, before) =
+            (ReplicaDeficitCalculator.ComputeNeed(claimed), ReplicaDeficitCalculator.ComputeNeed(copies));
         return new SliceReplicaTally(
-            claimed, need, before, ReplicaNeedRule.GetUrgency(claimed, need, slice.Durable),
-            ReplicaNeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
+            claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, slice.Durable),
+            ReplicaDeficitCalculator.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
     }
 
     private long GetClaimTimeoutMs(int number)
     {
         var slice = World.Slices[number];
         return World.Timings.GetAcquireDelays(
-            ReplicaNeedRule.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
+            ReplicaDeficitCalculator.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
             .ClaimTtlMs;
     }
 

@@ -27,7 +27,7 @@ internal sealed class FuzzModel
         Leaves = SliceMerkleLeafMap.Create(Metainfo, Metainfo.Pieces);
         Entry = CreateEntry();
         Challenge = new PossessionChallenge(new Nonce(default), Metainfo.InfoHashV2, 0, 1);
-        var place = StorageChallengeBlockSelector.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
+        var place = ChallengeLeafSelector.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
         byte[][] pieces = [small, large[..PieceBytes], large[PieceBytes..]];
         Proof = PossessionProof.Prove(Metainfo, Leaves, place, pieces[Leaves.GetPieceIndex(place)]);
     }

@@ -57,7 +57,8 @@ internal static class JoinTrial
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(Day);
         var renewal = RecordEnvelopeCodec.Write(
             new WideKey(seed, member), world.Network, RecordKind.Renewal, [],
-            LeaseRenewalCodec.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs, Timings.Real.LeaseTtlMs);
+            LeaseRenewalCodec.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs,
+            TimingProfile.Real.LeaseTtlMs);
         return [renewal, .. kept];
     }
 

@@ -93,6 +93,6 @@ internal static class LeaseTrial
             world.Nodes[number].Key, world.Network, RecordKind.Renewal, [],
             LeaseRenewalCodec.Write(
                 Newest.Values.Where(r => LeaseRenewalCodec.MayRenew(r.Kind)).Select(r => r.Id.Prefix)),
-            (ulong)unixMs, unixMs, Timings.Real.LeaseTtlMs);
+            (ulong)unixMs, unixMs, TimingProfile.Real.LeaseTtlMs);
     }
 }

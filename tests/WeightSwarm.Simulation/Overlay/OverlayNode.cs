@@ -140,10 +140,10 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQ
     {
         switch (output)
         {
-            case CoreOutput.Send send: world.Net.Send(number, send.Session, send.Frame); break;
-            case CoreOutput.Dial dial: world.Net.Dial(number, dial.Address); break;
-            case CoreOutput.Close close: world.Net.Close(number, close.Session); break;
-            case CoreOutput.DialBack dialBack:
+            case CoreOutput.SendFrameRequest send: world.Net.Send(number, send.Session, send.Frame); break;
+            case CoreOutput.DialPeerRequest dial: world.Net.Dial(number, dial.Address); break;
+            case CoreOutput.CloseSessionRequest close: world.Net.Close(number, close.Session); break;
+            case CoreOutput.DialBackRequest dialBack:
                 world.In(300, () =>
                 {
                     if (!Up) return;
@@ -152,7 +152,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQ
                     FlushAndReschedule(wakes: false);
                 });
                 break;
-            case CoreOutput.Ban ban:
+            case CoreOutput.BanPeerRequest ban:
                 throw new ScenarioFailedException($"node {number} bans an honest peer: {ban.Details.Reason}");
         }
     }

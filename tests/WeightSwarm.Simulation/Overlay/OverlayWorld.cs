@@ -37,7 +37,7 @@ internal sealed class OverlayWorld
     public KnownRecords Known { get; } = new();
     public OverlayNode[] Nodes { get; }
     public OverlayNet Net { get; }
-    public Timings Timings { get; } = Timings.Real;
+    public TimingProfile Timings { get; } = TimingProfile.Real;
     public long NowMs => _schedule.NowMs;
     public Instant Now => new(BootMs + NowMs, SimWorld.EpochUnixMs + NowMs);
     public long Events { get; private set; }

@@ -34,7 +34,7 @@ internal static class SampleRecords
         };
         body.Buckets.AddRange(buckets ?? []);
         return RecordEnvelopeCodec.Write(
-            key, network, RecordKind.Node, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
+            key, network, RecordKind.Node, [], body, seq, issuedMs, TimingProfile.Real.LeaseTtlMs);
     }
 
     /// <summary>Creates a holding for some slices of a model with 256 slices.</summary>
@@ -45,7 +45,7 @@ internal static class SampleRecords
         var subject = Hash256.Compute(BitConverter.GetBytes(model)).ToArray();
         var body = new V1.Holding { Verified = ByteString.CopyFrom(verified), LastScrubDay = 20_000 };
         return RecordEnvelopeCodec.Write(
-            key, network, RecordKind.Holding, subject, body, seq, issuedMs, Timings.Real.LeaseTtlMs);
+            key, network, RecordKind.Holding, subject, body, seq, issuedMs, TimingProfile.Real.LeaseTtlMs);
     }
 
     /// <summary>Creates a claim for a half-fetched slice.</summary>
@@ -60,14 +60,14 @@ internal static class SampleRecords
             Parts = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xF0, 8)]),
         };
         return RecordEnvelopeCodec.Write(
-            key, network, RecordKind.Claim, subject, body, seq, issuedMs, Timings.Real.U2.ClaimTtlMs);
+            key, network, RecordKind.Claim, subject, body, seq, issuedMs, TimingProfile.Real.U2.ClaimTtlMs);
     }
 
     /// <summary>Creates a monitor's observation that a node is back online.</summary>
     public static Record CreateObservation(NetworkId network, WideKey key, WideKey subject, ulong seq, long issuedMs) =>
         RecordEnvelopeCodec.Write(
             key, network, RecordKind.Observation, subject.Id.Hash.ToArray(),
-            new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, Timings.Real.LeaseTtlMs);
+            new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, TimingProfile.Real.LeaseTtlMs);
 
     /// <summary>Creates an audit report covering a day and a half, with the given number of passed replicas.</summary>
     public static Record CreateAuditReport(NetworkId network, WideKey key, int copies, ulong seq, long issuedMs)
@@ -81,6 +81,6 @@ internal static class SampleRecords
                 Ago = (uint)(copy % 12),
             });
         return RecordEnvelopeCodec.Write(
-            key, network, RecordKind.AuditReport, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
+            key, network, RecordKind.AuditReport, [], body, seq, issuedMs, TimingProfile.Real.LeaseTtlMs);
     }
 }

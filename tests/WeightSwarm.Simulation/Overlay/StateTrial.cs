@@ -48,7 +48,7 @@ internal static class StateTrial
             new SwarmCoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
         core.Handle(new CoreInput.RecordsRestored(records), new Instant(Day, unixMs));
         core.Handle(
-            new CoreInput.DescriptionChanged(new NodeSelfDescription(
+            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
                 [(IPAddress.Parse("198.51.100.1"), 7000, 7001)], "", "", false, "sim", unixMs)),
             new Instant(Day, unixMs));
         core.Handle(new CoreInput.StartupLoadCompleted(), new Instant(Day, unixMs));
@@ -100,7 +100,7 @@ internal static class StateTrial
         yield return RecordEnvelopeCodec.Write(
             key, network, RecordKind.Renewal, [],
             LeaseRenewalCodec.Write(holdings.Prepend(node).Select(r => r.Id.Prefix)),
-            (ulong)renewedMs, renewedMs, Timings.Real.LeaseTtlMs);
+            (ulong)renewedMs, renewedMs, TimingProfile.Real.LeaseTtlMs);
     }
 
     private static Entry CreateEntry(int model)

@@ -86,5 +86,5 @@ internal static class TrafficTrial
     private static Record CreateRenewal(OverlayWorld world, int node) => RecordEnvelopeCodec.Write(
         world.Nodes[node].Key, world.Network, RecordKind.Renewal, [],
         LeaseRenewalCodec.Write(Enumerable.Range(1, 4).Select(n => (ulong)n << 32)), (ulong)world.Now.UnixMs,
-        world.Now.UnixMs, Timings.Real.LeaseTtlMs);
+        world.Now.UnixMs, TimingProfile.Real.LeaseTtlMs);
 }

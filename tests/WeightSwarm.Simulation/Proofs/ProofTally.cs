@@ -38,14 +38,14 @@ internal sealed class ProofTally
     {
         var slice = (int)random.NextBelow(model.Leaves.Slices);
         var nonce = new Nonce(new UInt128(random.Next(), random.Next()));
-        var drawn = StorageChallengeBlockSelector.Select(model.Leaves, nonce, model.Id, slice, 1);
+        var drawn = ChallengeLeafSelector.Select(model.Leaves, nonce, model.Id, slice, 1);
         var proof = model.Prove(drawn[0]);
         var fault = PossessionProof.FindFault(model.Leaves, drawn, [proof]);
         var lost = random.NextBelow(100) < LostPercent;
         var outcome = lost ? StorageChallengeOutcome.Offline : fault is null
             ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Failed;
         var copy = new ReplicaKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
-        tracker.RecordOutcome(copy, outcome, 1, new ConditionsAtAuditEnd(trial, true, 0, false), Timings.Real);
+        tracker.RecordOutcome(copy, outcome, 1, new ConditionsAtAuditEnd(trial, true, 0, false), TimingProfile.Real);
         var falseFailure = fault is not null || !tracker.Failed.IsEmpty;
         var accepted = PossessionProof.FindFault(model.Leaves, drawn, Mutate(proof, model, drawn, random)) is null;
         Trials++;

@@ -10,13 +10,13 @@ internal sealed class ClockSkew : Scenario
     public override string Description =>
         "clocks off by up to half the allowed skew; one far ahead is ignored until corrected";
     public override int DefaultNodes => 8;
-    protected override Policy Policy => new(3, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         SetQuota(world, 4096 * MiB);
         // Any two of the good clocks differ by less than the allowance.
-        var maxOffsetMs = Timings.Drill.ClockSkewMs / 2;
+        var maxOffsetMs = TimingProfile.Drill.ClockSkewMs / 2;
         foreach (var node in world.Nodes) node.Clock.Jump(0, world.Random.NextBelow(2 * maxOffsetMs) - maxOffsetMs);
         var bad = world.Nodes[^1];
         bad.Clock.Correct(0);

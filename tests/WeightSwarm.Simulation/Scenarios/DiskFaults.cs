@@ -71,8 +71,9 @@ internal sealed class DiskFaults : RealScenario
         foreach (var held in node.Disk.Intact.Keys.GroupBy(k => k.Model).ToList())
         {
             var slices = SliceSet.Create(held.Select(k => k.Slice));
-            node.Handle(new CoreInput.SlicesAway(held.Key, slices), EventKind.Fault);
-            world.In(6 * Hour, () => node.Handle(new CoreInput.SlicesAway(held.Key, SliceSet.Empty), EventKind.Fault));
+            node.Handle(new CoreInput.UnavailableSlicesChanged(held.Key, slices), EventKind.Fault);
+            world.In(6 * Hour,
+                () => node.Handle(new CoreInput.UnavailableSlicesChanged(held.Key, SliceSet.Empty), EventKind.Fault));
         }
     }
 }

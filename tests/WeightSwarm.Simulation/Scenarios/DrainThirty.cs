@@ -15,7 +15,7 @@ internal sealed class DrainThirty : Scenario
     public override string Description =>
         "30 % drain together, including all holders of a slice; one does not wait for proofs";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(3, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

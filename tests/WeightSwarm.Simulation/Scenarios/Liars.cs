@@ -60,7 +60,8 @@ internal sealed class Liars(string name, int days) : RealScenario
         foreach (var node in claimers)
         {
             for (var slice = 0; slice < entry.Slices; slice++) tracker.Add(node, entry.ModelId, slice);
-            node.Handle(new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), false), EventKind.Verified);
+            node.Handle(
+                new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(entry.Slices), false), EventKind.Verified);
         }
     }
 

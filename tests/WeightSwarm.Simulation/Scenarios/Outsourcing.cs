@@ -21,7 +21,7 @@ internal sealed class Outsourcing : Scenario
     public override string Description =>
         "30 %, in two /24s, hold nothing and pass audits with others' data; trims and drains stay safe";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(Copies, Timings.Drill, FailureDomainRule.Subnet, 64 * MiB);
+    protected override Policy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Subnet, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {
@@ -66,7 +66,7 @@ internal sealed class Outsourcing : Scenario
         {
             for (var slice = 0; slice < entry.Slices; slice++) liar.Faults.AddUndetected(entry.ModelId, slice);
             liar.Handle(
-                new Core.Protocol.Messages.CoreInput.SlicesHeld(
+                new Core.Protocol.Messages.CoreInput.HeldSlicesReported(
                     entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
                 EventKind.Verified);
         }

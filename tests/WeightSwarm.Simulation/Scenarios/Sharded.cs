@@ -20,7 +20,7 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
     public override string Name => name;
     public override string Description => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
     public override int DefaultNodes => 64;
-    protected override Policy Policy => new(Copies, Timings.Real, FailureDomainRule.Node, 128 * MiB);
+    protected override Policy Policy => new(Copies, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
@@ -97,11 +97,11 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
         if (node is null) return;
         if (CountKnownHolders(node, entry) > 0)
             throw new ScenarioFailedException("holders are known outside the subscribed buckets");
-        node.Handle(new CoreInput.ModelsWanted([entry.ModelId]), EventKind.Start);
+        node.Handle(new CoreInput.WantedModelsChanged([entry.ModelId]), EventKind.Start);
         figures["s until a get sees the holders"] = world.RunUntil(
             "a get sees the holders", 15 * Minute, Second, () => CountKnownHolders(node, entry) >= Copies) / Second;
         WaitForBucketRecords(world, 10 * Minute);
-        node.Handle(new CoreInput.ModelsWanted(ImmutableSortedSet<Hash256>.Empty), EventKind.Start);
+        node.Handle(new CoreInput.WantedModelsChanged(ImmutableSortedSet<Hash256>.Empty), EventKind.Start);
         world.RunFor(2 * Hour);
         WaitForBucketRecords(world, 10 * Minute);
     }

@@ -17,7 +17,7 @@ internal sealed class StolenKey : Scenario
     public override string Description =>
         "nine nodes, drill timings, 3 copies; a curator's key is stolen, then revoked";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, Timings.Drill, FailureDomainRule.Node, SliceBytes);
+    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -14,7 +14,7 @@ internal sealed class Trimming : Scenario
     public override string Description =>
         "ten nodes, drill timings, 7 copies of 12 slices; the target drops to 2 and 4 remain";
     public override int DefaultNodes => 10;
-    protected override Policy Policy => new(2, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

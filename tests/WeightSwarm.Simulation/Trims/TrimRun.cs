@@ -45,7 +45,7 @@ internal static class TrimRun
         ("naive", new TrimSetting { Rule = TrimRule.Naive }),
         ("naive, all within a minute", new TrimSetting
         {
-            Rule = TrimRule.Naive, Timings = Core.Common.Policies.Timings.Real with { ReleaseJitterMs = 60_000 },
+            Rule = TrimRule.Naive, Timings = Core.Common.Policies.TimingProfile.Real with { ReleaseJitterMs = 60_000 },
         }),
         ("naive, fresh views, nobody dead", new TrimSetting
         {
@@ -89,8 +89,8 @@ internal static class TrimRun
     private static string FormatPercent(long part, long total) =>
         string.Create(CultureInfo.InvariantCulture, $"{100 * part / (decimal)total:F4} %");
 
-    private static Core.Common.Policies.Timings WithReleaseWait(long waitMs) =>
-        Core.Common.Policies.Timings.Real with { ReleaseWaitMs = waitMs };
+    private static Core.Common.Policies.TimingProfile WithReleaseWait(long waitMs) =>
+        Core.Common.Policies.TimingProfile.Real with { ReleaseWaitMs = waitMs };
 
     private static int PrintUsageError(TextWriter errors, string option)
     {

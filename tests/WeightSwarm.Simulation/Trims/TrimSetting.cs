@@ -19,7 +19,7 @@ internal enum TrimRule
 internal sealed record TrimSetting
 {
     public TrimRule Rule { get; init; } = TrimRule.Ticketed;
-    public Timings Timings { get; init; } = Timings.Real;
+    public TimingProfile Timings { get; init; } = TimingProfile.Real;
     /// <summary>Replica target (N).</summary>
     public int Copies { get; init; } = 5;
     /// <summary>Maximum number of initial replicas above N + h.</summary>

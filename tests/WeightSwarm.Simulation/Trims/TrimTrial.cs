@@ -183,7 +183,7 @@ internal sealed class TrimTrial
         _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private ReplicaDeletionInputs GetFacts(TrimHolder viewer)
+    private DeletionSafetyFacts GetFacts(TrimHolder viewer)
     {
         var holders = new List<OtherSliceHolder>(_holders.Length);
         var intents = new List<ReplicaDeletionIntent>();
@@ -198,7 +198,7 @@ internal sealed class TrimTrial
             if (_now < intent.AtMs + _setting.Timings.IntentTtlMs)
                 intents.Add(new ReplicaDeletionIntent(0, intent.Ticket));
         }
-        var facts = new ReplicaDeletionInputs
+        var facts = new DeletionSafetyFacts
         {
             Target = _setting.Copies,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),

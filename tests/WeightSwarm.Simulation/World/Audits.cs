@@ -27,7 +27,7 @@ internal sealed class Audits(SimWorld world)
     /// <summary>Called when a challenge ends.</summary>
     public Action<SimNode, ReplicaKey, StorageChallengeOutcome>? Ended { get; set; }
 
-    public void Challenge(SimNode challenger, CoreOutput.RequestAudit request)
+    public void Challenge(SimNode challenger, CoreOutput.AuditChallengeRequest request)
     {
         var incarnation = challenger.Incarnation;
         var (there, back) = (NextDelayMs(), NextDelayMs());
@@ -41,7 +41,7 @@ internal sealed class Audits(SimWorld world)
         });
     }
 
-    private void Complete(SimNode challenger, CoreOutput.RequestAudit request, StorageChallengeOutcome outcome)
+    private void Complete(SimNode challenger, CoreOutput.AuditChallengeRequest request, StorageChallengeOutcome outcome)
     {
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
         if (outcome == StorageChallengeOutcome.Proven) LeavesProven += request.Leaves;
@@ -81,7 +81,7 @@ internal sealed class Audits(SimWorld world)
     /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
     /// holder must first fetch the data.
     /// </summary>
-    public void ChallengeTimed(SimNode challenger, CoreOutput.RequestTimedHash request)
+    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedChallengeRequest request)
     {
         var incarnation = challenger.Incarnation;
         world.In(HashMs, () =>
@@ -91,7 +91,8 @@ internal sealed class Audits(SimWorld world)
             {
                 if (challenger.Incarnation != incarnation) return;
                 TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
-                challenger.Handle(new CoreInput.TimedEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
+                challenger.Handle(
+                    new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
             });
         });
     }

@@ -117,7 +117,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     }
 
     /// <summary>Dials back a peer that connected to this node.</summary>
-    public void DialBack(int from, CoreOutput.DialBack request)
+    public void DialBack(int from, CoreOutput.DialBackRequest request)
     {
         var to = world.GetNode(request.Peer).Number;
         var incarnation = world.Nodes[from].Incarnation;

@@ -19,7 +19,7 @@ internal sealed class Releases(SimWorld world)
     /// <summary>Number of slices released with and without proofs of possession.</summary>
     public (int Proven, int Unproven) Released { get; private set; }
 
-    public void Challenge(SimNode challenger, CoreOutput.RequestProof request)
+    public void Challenge(SimNode challenger, CoreOutput.PossessionChallengeRequest request)
     {
         var incarnation = challenger.Incarnation;
         var holder = world.GetNode(request.Holder);
@@ -31,14 +31,14 @@ internal sealed class Releases(SimWorld world)
             world.In(after, () =>
             {
                 if (challenger.Incarnation == incarnation)
-                    challenger.Handle(new CoreInput.ProofEnded(
+                    challenger.Handle(new CoreInput.PossessionChallengeEnded(
                         request.Holder, request.Model, request.Slice, request.Nonce, outcome, ticket), EventKind.Proof);
             });
         });
     }
 
     /// <summary>Releases a slice and checks I1 and I2: a proven release must leave the replica target met.</summary>
-    public void Release(SimNode node, CoreOutput.MoveToTrash release)
+    public void Release(SimNode node, CoreOutput.TrashSliceRequest release)
     {
         var key = (release.Model, release.Slice);
         world.Log.Add(world.NowMs, node.Number, EventKind.Released, release.Slice);
@@ -80,13 +80,13 @@ internal sealed class Releases(SimWorld world)
     private static void DeleteFromTrash(SimNode node, (Hash256 Model, int Slice) key)
     {
         if (!node.Disk.Trash.Remove(key)) return;
-        node.Handle(new CoreInput.TrashHeld(key.Model, SliceSet.Create(
+        node.Handle(new CoreInput.TrashedSlicesChanged(key.Model, SliceSet.Create(
             node.Disk.Trash.Keys.Where(k => k.Model == key.Model).Select(k => k.Slice))), EventKind.Released);
         node.Transfers.ReportCapacity();
     }
 
     private (StorageChallengeOutcome Outcome, long TicketMs) GetOutcome(
-        SimNode challenger, SimNode holder, CoreOutput.RequestProof request)
+        SimNode challenger, SimNode holder, CoreOutput.PossessionChallengeRequest request)
     {
         if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
             !holder.Disk.IsAvailable((request.Model, request.Slice)))

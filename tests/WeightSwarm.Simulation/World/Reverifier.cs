@@ -78,6 +78,7 @@ internal sealed class Reverifier(SimWorld world, SimNode node)
             node.Handle(new CoreInput.SliceVerified(key.Model, key.Slice), EventKind.Verified);
         else
             node.Handle(
-                new CoreInput.SlicesHeld(key.Model, SliceSet.Create([key.Slice]), InPlace: true), EventKind.Verified);
+                new CoreInput.HeldSlicesReported(key.Model, SliceSet.Create([key.Slice]), InPlace: true),
+                EventKind.Verified);
     }
 }

@@ -54,7 +54,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
     /// <summary>Audit results.</summary>
     public SortedDictionary<ReplicaKey, ReplicaAuditHistory> Audits { get; } = [];
 
-    public void Save(CoreOutput.SaveAudits kept)
+    public void Save(CoreOutput.SaveAuditHistoryRequest kept)
     {
         if (kept.Audits is { } audits) Audits[kept.Copy] = audits;
         else Audits.Remove(kept.Copy);

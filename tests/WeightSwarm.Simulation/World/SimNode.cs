@@ -105,14 +105,14 @@ internal sealed class SimNode
         UpdateDescription();
         Transfers.ReportCapacity();
         foreach (var held in Disk.Recorded.GroupBy(k => k.Model))
-            Handle(new CoreInput.SlicesHeld(held.Key, SliceSet.Create(held.Select(k => k.Slice)),
+            Handle(new CoreInput.HeldSlicesReported(held.Key, SliceSet.Create(held.Select(k => k.Slice)),
                 held.Any(k => Disk.Intact.Contains(k) && Disk.Intact[k] == 0)), EventKind.Start);
         foreach (var model in Disk.Suspect.Select(k => k.Model).Except(Disk.Recorded.Select(k => k.Model)).ToList())
-            Handle(new CoreInput.SlicesHeld(model, SliceSet.Empty, InPlace: false), EventKind.Start);
+            Handle(new CoreInput.HeldSlicesReported(model, SliceSet.Empty, InPlace: false), EventKind.Start);
         if (!Disk.Mounted) ReportUnavailable(Disk.Recorded);
         Handle(new CoreInput.StartupLoadCompleted(), EventKind.Start);
         Reverifier.Start();
-        if (Bootstrap.Length > 0) Handle(new CoreInput.Bootstrap(Bootstrap), EventKind.Start);
+        if (Bootstrap.Length > 0) Handle(new CoreInput.BootstrapRequested(Bootstrap), EventKind.Start);
     }
 
     /// <summary>Cuts the power, losing unflushed writes and those the disk lied about.</summary>
@@ -173,7 +173,8 @@ internal sealed class SimNode
         var gone = away.Where(k => !Disk.IsAvailable(k)).GroupBy(k => k.Model)
             .ToDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         foreach (var model in gone.Keys.Concat((back ?? []).Select(k => k.Model)).Distinct().Order())
-            Handle(new CoreInput.SlicesAway(model, gone.GetValueOrDefault(model) ?? SliceSet.Empty), EventKind.Fault);
+            Handle(new CoreInput.UnavailableSlicesChanged(model, gone.GetValueOrDefault(model) ?? SliceSet.Empty),
+                EventKind.Fault);
     }
 
     /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
@@ -181,7 +182,7 @@ internal sealed class SimNode
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
-        Handle(new CoreInput.ReleaseDemanded(bytes <= 0 || held.IsEmpty ? []
+        Handle(new CoreInput.FreeSpaceRequestsChanged(bytes <= 0 || held.IsEmpty ? []
             : [new FreeUpSpaceRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
@@ -189,7 +190,7 @@ internal sealed class SimNode
     {
         var port = _world.Net.Topology.BehindNat[Number] ? 0 : 7000;
         var address = _world.Net.GetAddress(Number).Address;
-        Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
+        Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(address, port, 7001)], "", "", draining, "sim", Now.UnixMs)
         {
             Asn = Asn,
@@ -331,27 +332,27 @@ internal sealed class SimNode
     {
         switch (output)
         {
-            case CoreOutput.Send send: _world.Net.Send(Number, send.Session, send.Frame); break;
-            case CoreOutput.Dial dial: _world.Net.Dial(Number, dial.Address, dial.Peer); break;
-            case CoreOutput.DialBack dialBack: _world.Net.DialBack(Number, dialBack); break;
-            case CoreOutput.Close close:
+            case CoreOutput.SendFrameRequest send: _world.Net.Send(Number, send.Session, send.Frame); break;
+            case CoreOutput.DialPeerRequest dial: _world.Net.Dial(Number, dial.Address, dial.Peer); break;
+            case CoreOutput.DialBackRequest dialBack: _world.Net.DialBack(Number, dialBack); break;
+            case CoreOutput.CloseSessionRequest close:
                 _world.Log.Trace(_world.NowMs, Number, $"closes stream {close.Session.Value}: {close.Reason}");
                 _world.Metrics.OnClosed(close.Reason);
                 _world.Net.Close(Number, close.Session, close.Reason);
                 break;
-            case CoreOutput.Persist persist: Persist(persist.Record); break;
-            case CoreOutput.Forget forget: Forget(forget.Record); break;
-            case CoreOutput.StartFetch start: Transfers.Start(start.Model, start.Slice); break;
-            case CoreOutput.StopFetch stop: Transfers.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.RequestProof request: _world.Releases.Challenge(this, request); break;
-            case CoreOutput.RequestAudit request: _world.Audits.Challenge(this, request); break;
-            case CoreOutput.RequestTimedHash request: _world.Audits.ChallengeTimed(this, request); break;
-            case CoreOutput.RequestProgressProof request: _world.Progress.Challenge(this, request); break;
-            case CoreOutput.SaveAudits kept: Disk.Save(kept); break;
-            case CoreOutput.MoveToTrash release: _world.Releases.Release(this, release); break;
-            case CoreOutput.AnchorsChanged anchors: Disk.Save(anchors.Anchors); break;
+            case CoreOutput.SaveRecordRequest persist: Persist(persist.Record); break;
+            case CoreOutput.DeleteRecordRequest forget: Forget(forget.Record); break;
+            case CoreOutput.StartFetchRequest start: Transfers.Start(start.Model, start.Slice); break;
+            case CoreOutput.StopFetchRequest stop: Transfers.Stop(stop.Model, stop.Slice); break;
+            case CoreOutput.PossessionChallengeRequest request: _world.Releases.Challenge(this, request); break;
+            case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
+            case CoreOutput.TimedChallengeRequest request: _world.Audits.ChallengeTimed(this, request); break;
+            case CoreOutput.FetchProgressChallengeRequest request: _world.Progress.Challenge(this, request); break;
+            case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
+            case CoreOutput.TrashSliceRequest release: _world.Releases.Release(this, release); break;
+            case CoreOutput.AnchorPeersChanged anchors: Disk.Save(anchors.Anchors); break;
             case CoreOutput.PeerReached reached: Disk.AddReached(reached.Peer); break;
-            case CoreOutput.Content: break;
+            case CoreOutput.ContentFrameReceived: break;
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class SimWorld : IDisposable
     /// <summary>The network's founder key.</summary>
     public SimKey Founder { get; }
     public Policy Policy { get; }
-    public Timings Timings => Policy.Timings;
+    public TimingProfile Timings => Policy.Timings;
     /// <summary>Whether anyone may join. Nodes then remember their peers across restarts.</summary>
     public bool IsOpen => Policy.Domains == FailureDomainRule.Subnet;
     public SplitMix64 Random { get; }
@@ -185,7 +185,8 @@ internal sealed class SimWorld : IDisposable
             Nodes[at].Disk.MarkVerified((entry.ModelId, slice), Nodes[at].Now.UnixMs);
         }
         Nodes[at].Handle(
-            new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true), EventKind.Verified);
+            new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
+            EventKind.Verified);
     }
 
     /// <summary>Publishes or updates a model's entry with the given key.</summary>
@@ -207,7 +208,7 @@ internal sealed class SimWorld : IDisposable
         _lastSeq = Math.Max(_lastSeq + 1, (ulong)now.UnixMs);
         var record = RecordEnvelopeCodec.Write(
             key, Network, kind, subject, body, _lastSeq, now.UnixMs, GossipRecordSet.CatalogueTtlMs);
-        Nodes[at].Handle(new CoreInput.Publish(record), EventKind.Publish);
+        Nodes[at].Handle(new CoreInput.RecordPublishRequested(record), EventKind.Publish);
     }
 
     /// <summary>Creates the entry of a model without publishing it.</summary>

@@ -160,7 +160,8 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (percent > fetch.Percent)
         {
             fetch.Percent = percent;
-            node.Handle(new CoreInput.SliceProgress(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces)),
+            node.Handle(
+                new CoreInput.SliceFetchProgressed(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces)),
                 EventKind.Progress);
         }
         RunLater(world.FetchStepMs, () => Advance(key, fetch));

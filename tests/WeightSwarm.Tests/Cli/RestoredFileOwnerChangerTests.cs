@@ -60,12 +60,12 @@ public sealed class RestoredFileOwnerChangerTests : IDisposable
     [InlineData("", 0)]
     [InlineData("1000", 1000)]
     public void InvokingUser_IsTheSudoUser_OrRoot(string? sudoUser, uint expected) =>
-        Assert.Equal(expected, SudoCaller.Find(_ => sudoUser, isRoot: true)?.Id ?? 0);
+        Assert.Equal(expected, InvokingSudoUser.Find(_ => sudoUser, isRoot: true)?.Id ?? 0);
 
     [Fact]
     public void InvokingUser_NotNumeric_IsRejected() =>
         Assert.Equal(
-            ExitCode.Usage, Assert.Throws<CliException>(() => SudoCaller.Find(_ => "me", isRoot: true)).ExitCode);
+            ExitCode.Usage, Assert.Throws<CliException>(() => InvokingSudoUser.Find(_ => "me", isRoot: true)).ExitCode);
 
     private string CreateFile(string path)
     {

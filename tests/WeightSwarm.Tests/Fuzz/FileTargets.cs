@@ -95,7 +95,7 @@ internal static class FileTargets
     private static bool ReadOllama(string folder, byte[] bytes)
     {
         ToolStores.Write(Path.Combine(folder, "manifests/registry.ollama.ai/library/m/latest"), bytes);
-        return OllamaModelStore.Read(new ExternalToolModelFolder("Ollama", folder), folder)
+        return OllamaCacheReader.Read(new ToolCacheFolder("Ollama", folder), folder)
             .Single() is { Problem: "", Bytes: >= 0 };
     }
 
@@ -105,7 +105,7 @@ internal static class FileTargets
         if (!File.Exists(Path.Combine(repository, weights))) ToolStores.Write(Path.Combine(repository, weights), [1]);
         ToolStores.Write(Path.Combine(repository, "trees", $"{Commit}.json"), bytes);
         return ModelFolderReader.Read(
-            new ExternalToolModelFolder("", folder), Path.Combine(repository, "snapshots", Commit), default)
+            new ToolCacheFolder("", folder), Path.Combine(repository, "snapshots", Commit), default)
             .Revision != Commit;
     }
 

@@ -30,7 +30,7 @@ internal static class HubTargets
     ];
 
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServer.Public, "org/m", "");
+    private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServerUrl.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
     private static readonly HuggingFaceAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
 
@@ -96,7 +96,7 @@ internal static class HubTargets
         _ = choice.FilterToken("token");
     });
 
-    private static bool ReadOrigin(string text) => Origin.Parse(text, out _) is { } origin
+    private static bool ReadOrigin(string text) => WebSeedUrl.Parse(text, out _) is { } origin
         && (origin.GetFileUrl("a b/c").IdnHost + origin.Host + origin.Server + origin.GetWebSeedUrl("main")).Length > 0;
 
     private static bool ReadRedirect(string text) => HttpRedirectPolicy.GetTarget(_from, text, out _) is { } to

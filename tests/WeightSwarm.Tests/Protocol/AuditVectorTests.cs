@@ -43,7 +43,7 @@ public sealed class AuditVectorTests
             Assert.Equal(
                 vector.GetProperty("auditors").EnumerateArray().Select(a => new NodeId(new Hash256(Vectors.Bytes(a)))),
                 schedule.GetAuditors(copy, epoch).AsEnumerable());
-            Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.GetStartMs(copy, epoch, Timings.Real));
+            Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.GetStartMs(copy, epoch, TimingProfile.Real));
             Assert.Equal((long)vector.Number("first_due_ms"), OlderAuditor.GetDueMs(copy, epoch, rank: 0));
         }
     }
@@ -55,7 +55,7 @@ public sealed class AuditVectorTests
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
                 vector.All("drawn").Select(place => new MerkleLeafPosition(place.Int("file"), place.Int("leaf"))),
-                StorageChallengeBlockSelector.Select(
+                ChallengeLeafSelector.Select(
                     _model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
     }
 

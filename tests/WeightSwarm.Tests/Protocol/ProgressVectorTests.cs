@@ -21,7 +21,7 @@ public sealed class ProgressVectorTests
         {
             var parts = SliceProgressMap.FromBitmap(vector.Bytes("parts"));
             Assert.Equal(vector.Bytes("parts"), parts.ToArray());
-            var drawn = StorageChallengeBlockSelector.SelectWithin(
+            var drawn = ChallengeLeafSelector.SelectWithin(
                 CreateLayout(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
             MerkleLeafPosition[] one = drawn is { } place ? [place] : [];
             Assert.Equal(vector.All("drawn").Select(d => new MerkleLeafPosition(d.Int("file"), d.Int("leaf"))), one);

@@ -63,11 +63,11 @@ public sealed class ProtocolDocumentTests
         $"at most {ModelDeclineRule.MaxRules} rules, {FormatNumber(ModelDeclineRule.MaxBytes)}",
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
         "2^50 |",
-        $"| {StorageChallengeBlockSelector.MaxLeaves}; 8 |",
-        $"| {TimedChallengeSpanSelector.MaxSpans}; {TimedChallengeSpanSelector.LeavesPerSpan}; " +
+        $"| {ChallengeLeafSelector.MaxLeaves}; 8 |",
+        $"| {TimedHashRangeSelector.MaxSpans}; {TimedHashRangeSelector.LeavesPerSpan}; " +
         $"{FormatNumber(SliceProgressMap.MaxParts)} |",
         $"| 6; 12; 24; {LivenessMonitorSelector.PerNode} |",
-        $"| {Timings.Real.ClockSkewMs / 60_000} min ({Timings.Drill.ClockSkewMs / 1000} s) |",
+        $"| {TimingProfile.Real.ClockSkewMs / 60_000} min ({TimingProfile.Drill.ClockSkewMs / 1000} s) |",
     ]);
 
     private static string FormatKib(int bytes) => $"{bytes >> 10} KiB";

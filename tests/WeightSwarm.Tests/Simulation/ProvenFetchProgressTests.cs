@@ -14,7 +14,7 @@ public sealed class ProvenFetchProgressTests
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, MiB = 1 << 20;
 
     private static SimWorld CreateWorld(ulong seed, int copies, long bytesPerSecond, long sliceBytes) =>
-        new(seed, 8, new Policy(copies, Timings.Real, FailureDomainRule.Node, sliceBytes), null)
+        new(seed, 8, new Policy(copies, TimingProfile.Real, FailureDomainRule.Node, sliceBytes), null)
         {
             FetchStepMs = 10 * Second,
             FetchTimeoutMs = 5 * Minute,

@@ -203,13 +203,14 @@ public sealed class SimulatorTests
     [Fact]
     public void Oracle_DetectsAdvertisedSliceThatIsMissing()
     {
-        using var world = new SimWorld(1, 1, new Policy(1, Timings.Drill, FailureDomainRule.Node, 1 << 20), null);
+        using var world = new SimWorld(1, 1, new Policy(1, TimingProfile.Drill, FailureDomainRule.Node, 1 << 20), null);
         world.Start(0);
         world.PublishCharter(0);
         var entry = world.AddModel(0, 1, 4, 1 << 20);
         world.RunFor(1_000);
         world.Nodes[0].Disk.Intact.Remove((entry.ModelId, 2));
-        world.Nodes[0].Handle(new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(4), true), EventKind.Verified);
+        world.Nodes[0].Handle(
+            new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(4), true), EventKind.Verified);
         var thrown = Assert.Throws<ScenarioFailedException>(() => world.RunFor(5_000));
         Assert.StartsWith("I3", thrown.Message, StringComparison.Ordinal);
     }

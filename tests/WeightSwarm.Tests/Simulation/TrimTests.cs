@@ -35,7 +35,7 @@ public sealed class TrimTests
         var shortWait = new TrimSetting
         {
             Rule = TrimRule.TicketedByGossipAlone,
-            Timings = Timings.Real with { ReleaseWaitMs = 30_000 },
+            Timings = TimingProfile.Real with { ReleaseWaitMs = 30_000 },
         };
         Assert.True(TrimTally.Run(shortWait, 300, FirstSeed).BelowFloor > 30);
     }
@@ -51,9 +51,9 @@ public sealed class TrimTests
     public void Timings_Real_SatisfiesTheTheorem()
     {
         // Anti-entropy with every neighbour bounds the delay; the allowed clock skew counts twice.
-        var timings = Timings.Real;
+        var timings = TimingProfile.Real;
         Assert.True(timings.ReleaseWaitMs >= timings.ReconcileMs + 2 * timings.ClockSkewMs);
-        foreach (var any in new[] { Timings.Real, Timings.Drill })
+        foreach (var any in new[] { TimingProfile.Real, TimingProfile.Drill })
         {
             Assert.True(any.ReleaseWaitMs > any.ProofValidityMs);
             Assert.True(any.IntentTtlMs > any.ReleaseWaitMs + any.ProofValidityMs + any.ClockSkewMs);

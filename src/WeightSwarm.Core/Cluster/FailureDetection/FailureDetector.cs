@@ -18,8 +18,8 @@ internal sealed class FailureDetector(
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<NodeId>> _monitors = [];
     private IReadOnlyList<NodeId>? _ownMonitors;
-    private readonly SortedDictionary<NodeId, Watched> _watched = [];
-    private Watched[]? _all;
+    private readonly SortedDictionary<NodeId, MonitoredNode> _watched = [];
+    private MonitoredNode[]? _all;
     private readonly List<NodeId> _newSubjects = [];
     private readonly PeerMonitoringAssignments _assignments = new(self);
     private int _arrivalsSeen;
@@ -27,15 +27,15 @@ internal sealed class FailureDetector(
     private const long MaxTtlMs = 86_400_000;
 
     /// <summary>An up or down observation of a monitored node, to be published with the given time to live.</summary>
-    public sealed record Change(NodeId Subject, V1.Observation Body, long TtlMs);
+    public sealed record LivenessChange(NodeId Subject, V1.Observation Body, long TtlMs);
 
-    private sealed record Watched(NodeLiveness Pulse, long SinceMs)
+    private sealed record MonitoredNode(NodeLiveness Pulse, long SinceMs)
     {
         public long HeardMs => Math.Max(Pulse.SeenMs, SinceMs);
     }
 
     /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
-    private Watched[] All => _all ??= [.. _watched.Values];
+    private MonitoredNode[] All => _all ??= [.. _watched.Values];
 
     /// <summary>Returns the nodes assigned to monitor the given node. Cached until the membership changes.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject)
@@ -65,15 +65,15 @@ internal sealed class FailureDetector(
     /// Returns the reports to publish about monitored nodes that fell silent or returned. No node is reported as down
     /// unless <paramref name="mayReportDown"/> is set and some peer has an open stream.
     /// </summary>
-    public IReadOnlyList<Change> Update(Timings timings, Instant now, bool mayReportDown, bool hasPeers)
+    public IReadOnlyList<LivenessChange> Update(TimingProfile timings, Instant now, bool mayReportDown, bool hasPeers)
     {
         SyncMembership();
         if (now.MonotonicMs < _idleUntilMs) return [];
         foreach (var subject in _newSubjects)
-            if (_watched.TryAdd(subject, new Watched(liveness.GetPulse(subject), now.MonotonicMs)))
+            if (_watched.TryAdd(subject, new MonitoredNode(liveness.GetPulse(subject), now.MonotonicMs)))
                 _all = null;
         _newSubjects.Clear();
-        List<Change> changes = [];
+        List<LivenessChange> changes = [];
         foreach (var watched in All)
         {
             var subject = watched.Pulse.Node;
@@ -89,7 +89,7 @@ internal sealed class FailureDetector(
     /// Counts the monitored nodes and those that respond. New, untrusted nodes are excluded, or many silent ones could
     /// convince this node that it is cut off.
     /// </summary>
-    public (int Reached, int Watched) CountResponding(Instant now, Timings timings)
+    public (int Reached, int Watched) CountResponding(Instant now, TimingProfile timings)
     {
         var (reached, all) = (0, 0);
         foreach (var watched in All)
@@ -116,7 +116,7 @@ internal sealed class FailureDetector(
     /// Returns when the next up or down report is due. Frames received since the last tick postpone it. It is due now
     /// if a monitored node has fallen silent.
     /// </summary>
-    public long RefreshDueMs(Timings timings, Instant now)
+    public long RefreshDueMs(TimingProfile timings, Instant now)
     {
         if (now.MonotonicMs < _dueMs || _idleUntilMs == long.MinValue) return _dueMs;
         var due = GetNextDueMs(timings, now);
@@ -126,9 +126,9 @@ internal sealed class FailureDetector(
     /// <summary>
     /// Returns the monotonic time at which the next up or down report is due if no frames arrive. Call after a tick.
     /// </summary>
-    public long GetNextDueMs(Timings timings, Instant now) => _dueMs = FindDueMs(timings, now);
+    public long GetNextDueMs(TimingProfile timings, Instant now) => _dueMs = FindDueMs(timings, now);
 
-    private long FindDueMs(Timings timings, Instant now)
+    private long FindDueMs(TimingProfile timings, Instant now)
     {
         SyncMembership();
         if (now.MonotonicMs < _idleUntilMs) return _idleUntilMs;
@@ -149,14 +149,14 @@ internal sealed class FailureDetector(
         return due;
     }
 
-    private bool IsSilent(Watched watched, Timings timings, Instant now) =>
+    private bool IsSilent(MonitoredNode watched, TimingProfile timings, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
     /// <summary>Whether a node reported down has sent nothing since, even if the timeout has grown.</summary>
-    private bool IsStillSilent(NodeId subject, Watched watched) =>
+    private bool IsStillSilent(NodeId subject, MonitoredNode watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
 
-    private Change? RecordObservation(NodeId subject, bool down, Timings timings, Instant now)
+    private LivenessChange? RecordObservation(NodeId subject, bool down, TimingProfile timings, Instant now)
     {
         var ttlMs = Math.Min(timings.LeaseTtlMs, MaxTtlMs);
         var last = _last.GetValueOrDefault(subject);
@@ -167,7 +167,7 @@ internal sealed class FailureDetector(
         var sinceMs = down && liveness.GetLastHeardMs(subject) is { } heard ? now.UnixMs - (now.MonotonicMs - heard)
             : now.UnixMs;
         var body = new V1.Observation { Down = down, SinceMs = (ulong)Math.Max(0, sinceMs) };
-        return new Change(subject, body, ttlMs);
+        return new LivenessChange(subject, body, ttlMs);
     }
 
     public void SyncMembership()

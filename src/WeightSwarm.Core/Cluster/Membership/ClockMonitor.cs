@@ -23,7 +23,7 @@ internal sealed class ClockMonitor
     public long? JumpedMs { get; private set; }
 
     /// <summary>Samples the local clocks on every input; returns true if the wall clock has just jumped.</summary>
-    public bool Sample(Instant now, Timings timings)
+    public bool Sample(Instant now, TimingProfile timings)
     {
         var offset = now.UnixMs - now.MonotonicMs;
         var jumped = _offsetMs is { } before && Math.Abs(offset - before) > timings.ClockSkewMs / 2;
@@ -57,7 +57,7 @@ internal sealed class ClockMonitor
     /// Returns how far most peers' clocks are ahead of the local one, in milliseconds; negative if they are behind.
     /// Returns 0 within the allowed skew, and after a jump until all peers have had time to report.
     /// </summary>
-    public long GetPeersAheadMs(Instant now, Timings timings)
+    public long GetPeersAheadMs(Instant now, TimingProfile timings)
     {
         if (_median is not var (low, high) || now.MonotonicMs - JumpedMs < 2 * timings.ProbeMs) return 0;
         var own = now.UnixMs - now.MonotonicMs;
@@ -69,7 +69,7 @@ internal sealed class ClockMonitor
     /// Whether the local wall clock agrees with the median of the peers' clocks reported since it was last set; null if
     /// no peer has reported.
     /// </summary>
-    public bool? IsConfirmed(Instant now, Timings timings)
+    public bool? IsConfirmed(Instant now, TimingProfile timings)
     {
         if (_median is not var (low, high)) return null;
         var own = now.UnixMs - now.MonotonicMs;
@@ -77,7 +77,7 @@ internal sealed class ClockMonitor
     }
 
     /// <summary>Returns why the clock is suspect, or null if it is not.</summary>
-    public string? GetSuspectReason(Instant now, Timings timings)
+    public string? GetSuspectReason(Instant now, TimingProfile timings)
     {
         var own = now.UnixMs - now.MonotonicMs;
         var off = _peers.CountWhere(peer => Math.Abs(peer - own) > timings.ClockSkewMs);

@@ -15,10 +15,10 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     public const int Quorum = 3;
 
     private readonly FlatMap<NodeId, NodeLiveness?> _pulses = new(salt);
-    private readonly SortedDictionary<NodeId, SortedDictionary<NodeId, Vote>> _votes = [];
+    private readonly SortedDictionary<NodeId, SortedDictionary<NodeId, NodeDownVote>> _votes = [];
     private readonly SortedSet<NodeId> _silent = [], _suspects = [];
 
-    private readonly record struct Vote(long SinceMs, long CastMs);
+    private readonly record struct NodeDownVote(long SinceMs, long CastMs);
 
     /// <summary>
     /// Increases whenever <see cref="GetAbsentSinceMs"/> may give a different result for the same monitors. The passing
@@ -70,7 +70,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
             return;
         }
         if (!_votes.TryGetValue(subject, out var votes)) _votes[subject] = votes = [];
-        votes[monitor] = new Vote(sinceMs, castMs);
+        votes[monitor] = new NodeDownVote(sinceMs, castMs);
         UpdateSuspicion(subject);
     }
 

@@ -30,11 +30,11 @@ internal sealed class LocalNodeHealthScore
     /// <summary>Whether too few of the monitored nodes are responding. Any incoming frame may change this.</summary>
     public bool IsIsolated => _isolatedSinceMs is not null;
 
-    public int GetScore(Instant now, Timings timings) =>
+    public int GetScore(Instant now, TimingProfile timings) =>
         Math.Min(MaxScore, GetDecayedScore(now, timings) + GetIsolationScore(now, timings));
 
     /// <summary>Records that the event loop ran late.</summary>
-    public void OnLag(long byMs, Instant now, Timings timings)
+    public void OnLag(long byMs, Instant now, TimingProfile timings)
     {
         if (byMs < timings.LagMs) return;
         Reason = $"its event loop ran {byMs} ms late";
@@ -42,7 +42,7 @@ internal sealed class LocalNodeHealthScore
     }
 
     /// <summary>Records how many monitored nodes are responding. Call whenever that may have changed.</summary>
-    public void UpdateResponding(int reached, int watched, Instant now, Timings timings)
+    public void UpdateResponding(int reached, int watched, Instant now, TimingProfile timings)
     {
         var isolated = watched >= MinSubjects && 2 * reached < watched;
         if (isolated == _isolatedSinceMs is not null) return;
@@ -58,7 +58,7 @@ internal sealed class LocalNodeHealthScore
     }
 
     /// <summary>Returns the monotonic time at which the score next changes without further input.</summary>
-    public long GetNextDueMs(Instant now, Timings timings)
+    public long GetNextDueMs(Instant now, TimingProfile timings)
     {
         var due = long.MaxValue;
         if (GetDecayedScore(now, timings) > 0) due = GetNextPeriodMs(_scoredMs, now, timings);
@@ -67,15 +67,15 @@ internal sealed class LocalNodeHealthScore
         return due;
     }
 
-    private static long GetNextPeriodMs(long fromMs, Instant now, Timings timings) =>
+    private static long GetNextPeriodMs(long fromMs, Instant now, TimingProfile timings) =>
         fromMs + ((now.MonotonicMs - fromMs) / timings.ProbeMs + 1) * timings.ProbeMs;
 
-    private int GetDecayedScore(Instant now, Timings timings) =>
+    private int GetDecayedScore(Instant now, TimingProfile timings) =>
         _score == 0 ? 0 : (int)Math.Max(0, _score - (now.MonotonicMs - _scoredMs) / timings.ProbeMs);
 
-    private int GetIsolationScore(Instant now, Timings timings) => _isolatedSinceMs is { } since
+    private int GetIsolationScore(Instant now, TimingProfile timings) => _isolatedSinceMs is { } since
         ? (int)Math.Min(MaxScore, 1 + (now.MonotonicMs - since) / timings.ProbeMs) : 0;
 
-    private void Raise(int by, Instant now, Timings timings) =>
+    private void Raise(int by, Instant now, TimingProfile timings) =>
         (_score, _scoredMs) = (Math.Min(MaxScore, GetDecayedScore(now, timings) + by), now.MonotonicMs);
 }

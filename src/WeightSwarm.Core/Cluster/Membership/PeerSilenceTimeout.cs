@@ -8,5 +8,5 @@ internal sealed class PeerSilenceTimeout
     /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
     public int Health { get; set; }
 
-    public long GetSilenceMs(Timings timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);
+    public long GetSilenceMs(TimingProfile timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);
 }

@@ -21,7 +21,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
     /// <summary>Applies a fetch announcement; returns whether its author is now trusted again.</summary>
-    public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
+    public bool Apply(GossipedModelRecords parts, Record record, TimingProfile timings, Instant now)
     {
         var body = RecordBodyCodec.ReadClaim(record);
         if (body.Cancelled)
@@ -40,7 +40,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     }
 
     /// <summary>Ends a fetch announcement that was cancelled or has expired.</summary>
-    public static void End(ModelRecords parts, Record record, Instant now)
+    public static void End(GossipedModelRecords parts, Record record, Instant now)
     {
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
         parts.Claims.Remove(key);
@@ -52,7 +52,8 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     /// completed, and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
-        ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
+        GossipedModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, TimingProfile timings,
+        Instant now)
     {
         if (parts.Attempts.Count == 0) return [];
         List<NodeId> changed = [];
@@ -71,7 +72,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     }
 
     /// <summary>Counts only proven progress for a fetch from now on; returns whether its state changed.</summary>
-    public static bool RequireProof(ModelRecords parts, ReplicaKey claim, long ttlMs, Instant now) =>
+    public static bool RequireProof(GossipedModelRecords parts, ReplicaKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
@@ -79,7 +80,8 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     /// reported by then.
     /// </summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
-    public bool OnProven(ModelRecords? parts, ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
+    public bool OnProven(
+        GossipedModelRecords? parts, ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
         _history.RecordProof(claim.Holder, now.MonotonicMs);
         return parts is not null && Change(parts, claim, attempt => attempt.WithProof(proven, reportedAtMs));
@@ -90,14 +92,14 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
 
     /// <summary>Records that a fetching node failed to prove the progress that it reported.</summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
-    public bool OnDisproved(ModelRecords? parts, ReplicaKey claim)
+    public bool OnDisproved(GossipedModelRecords? parts, ReplicaKey claim)
     {
         _history.RecordMissingProof(claim.Holder);
         return parts is not null && Change(parts, claim, attempt => attempt.AsDisproved());
     }
 
     private static bool Change(
-        ModelRecords parts, ReplicaKey key, Func<AnnouncedFetchAttempt, AnnouncedFetchAttempt> change)
+        GossipedModelRecords parts, ReplicaKey key, Func<AnnouncedFetchAttempt, AnnouncedFetchAttempt> change)
     {
         var at = (key.Slice, key.Holder);
         if (!parts.Attempts.TryGetValue(at, out var before) || change(before) is var after && after == before)
@@ -109,7 +111,8 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     }
 
     private AnnouncedFetchAttempt GetAttempt(
-        ModelRecords parts, (int, NodeId) key, int percent, SliceProgressMap reported, Timings timings, Instant now)
+        GossipedModelRecords parts, (int, NodeId) key, int percent, SliceProgressMap reported, TimingProfile timings,
+        Instant now)
     {
         if (parts.Attempts.Count > PruneThreshold) PruneAttempts(parts, timings, now);
         return parts.Attempts.TryGetValue(key, out var known) && !IsOld(known, timings, now)
@@ -127,21 +130,21 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     }
 
     /// <summary>Whether a fetch of a model slice has failed, stalled or exceeded the maximum fetch time.</summary>
-    private bool IsAbandoned(AnnouncedFetchAttempt attempt, NodeId author, Timings timings, Instant now)
+    private bool IsAbandoned(AnnouncedFetchAttempt attempt, NodeId author, TimingProfile timings, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
         if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
         return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && _history.IsStalled(author, waits.ClaimTtlMs, atMs);
     }
 
-    private static void PruneAttempts(ModelRecords parts, Timings timings, Instant now)
+    private static void PruneAttempts(GossipedModelRecords parts, TimingProfile timings, Instant now)
     {
         foreach (var (key, attempt) in parts.Attempts.ToList())
             if (IsOld(attempt, timings, now))
                 parts.Attempts.Remove(key);
     }
 
-    private static bool IsOld(AnnouncedFetchAttempt attempt, Timings timings, Instant now) =>
+    private static bool IsOld(AnnouncedFetchAttempt attempt, TimingProfile timings, Instant now) =>
         !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.U2.ClaimTtlMs;
 
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&

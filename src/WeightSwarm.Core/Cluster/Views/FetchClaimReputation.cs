@@ -16,7 +16,7 @@ internal sealed class FetchClaimReputation
 {
     private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
 
-    private readonly SortedDictionary<NodeId, Balance> _balances = [];
+    private readonly SortedDictionary<NodeId, NodeClaimHistory> _balances = [];
 
     /// <param name="Kept">Number of claims that the node fulfilled.</param>
     /// <param name="Broken">Number of its claims that others had to fulfil.</param>
@@ -24,11 +24,11 @@ internal sealed class FetchClaimReputation
     /// <param name="Demotions">Number of times it fell below four out of five.</param>
     /// <param name="ProgressMs">When one of its claims last made progress.</param>
     /// <param name="OwesProof">Whether it was challenged to prove progress and has not done so since.</param>
-    private readonly record struct Balance(
+    private readonly record struct NodeClaimHistory(
         int Kept, int Broken, long BrokenMs, int Demotions, long? ProgressMs, bool OwesProof)
     {
         // Halve large counts so that recent claims dominate.
-        public Balance Bounded => Kept + Broken <= MaxHistory ? this
+        public NodeClaimHistory Bounded => Kept + Broken <= MaxHistory ? this
             : this with { Kept = Kept / 2, Broken = Broken / 2 };
 
         public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
@@ -37,7 +37,7 @@ internal sealed class FetchClaimReputation
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
     /// <summary>Trusts an unreliable node's fetch announcements again if its penalty has ended; true if so.</summary>
-    public bool TryForgive(NodeId node, Timings timings, long nowMs)
+    public bool TryForgive(NodeId node, TimingProfile timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
         if (!balance.IsPoor || nowMs - balance.BrokenMs < GetPenaltyMs(balance, timings)) return false;
@@ -72,10 +72,10 @@ internal sealed class FetchClaimReputation
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 
-    private static long GetPenaltyMs(Balance balance, Timings timings) =>
+    private static long GetPenaltyMs(NodeClaimHistory balance, TimingProfile timings) =>
         timings.U2.ClaimTtlMs << Math.Clamp(balance.Demotions - 1, 0, MaxDoublings);
 
-    private bool Change(NodeId node, Func<Balance, Balance> change)
+    private bool Change(NodeId node, Func<NodeClaimHistory, NodeClaimHistory> change)
     {
         var before = _balances.GetValueOrDefault(node);
         var after = change(before);

@@ -24,7 +24,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
-    public MemberAdmission Admission { get; } = new(self);
+    public MemberAdmissionTracker Admission { get; } = new(self);
 
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;

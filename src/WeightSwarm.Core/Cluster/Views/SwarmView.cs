@@ -43,9 +43,9 @@ public sealed record SwarmView
 
     /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
     public ModelReplicationSnapshot? Find(Hash256 model) =>
-        Models.AsSpan().BinarySearch(new ById(model)) is >= 0 and var index ? Models[index] : null;
+        Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;
 
-    private readonly struct ById(Hash256 model) : IComparable<ModelReplicationSnapshot>
+    private readonly struct ModelIdSearchKey(Hash256 model) : IComparable<ModelReplicationSnapshot>
     {
         public int CompareTo(ModelReplicationSnapshot? other) => model.CompareTo(other!.Entry.ModelId);
     }
@@ -123,7 +123,7 @@ public sealed record ModelReplicationSnapshot(
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>Whether the model is still at its download URL, according to the nodes that store it.</summary>
-    public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
+    public UpstreamStatusVerdict Origin { get; init; } = UpstreamStatusVerdict.Unwatched;
 
     /// <summary>Returns the replica target per model slice: the catalogue entry's, or the network default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;

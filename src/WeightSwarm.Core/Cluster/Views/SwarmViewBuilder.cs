@@ -14,13 +14,13 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// </summary>
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
-    private readonly SortedDictionary<Hash256, ModelRecords> _models = [];
+    private readonly SortedDictionary<Hash256, GossipedModelRecords> _models = [];
     private readonly FetchAnnouncementTracker _claims = new(self);
     private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
-    private CatalogueStorageBudgetChecker? _curation;
+    private CuratorBudgetChecker? _curation;
     private IReadOnlySet<int>? _watched;
     private long _version;
 
@@ -32,7 +32,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
     internal int BucketBits { get; init; } = CatalogueShard.MaxBits;
 
-    private Timings Timings => _charter?.Policy.Timings ?? Timings.Real;
+    private TimingProfile Timings => _charter?.Policy.Timings ?? TimingProfile.Real;
 
     /// <summary>
     /// Applies a record that the record set has accepted. An unchanged record leaves the view as it is, so lease
@@ -167,8 +167,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>The catalogue entries and remaining storage budget of each key allowed to add models.</summary>
-    public CatalogueStorageBudgetChecker Curation => _curation ??=
-        CatalogueStorageBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
+    public CuratorBudgetChecker Curation => _curation ??=
+        CuratorBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
     /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
@@ -223,17 +223,17 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>Returns the state of a record's model for modification, and invalidates its view.</summary>
-    private ModelRecords GetForUpdate(Record record)
+    private GossipedModelRecords GetForUpdate(Record record)
     {
         var model = RecordBodyCodec.GetModel(record);
-        if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new ModelRecords();
+        if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new GossipedModelRecords();
         Invalidate(parts);
         return parts;
     }
 
-    private ModelRecords? FindModel(ReplicaKey copy) => _models.GetValueOrDefault(copy.Model);
+    private GossipedModelRecords? FindModel(ReplicaKey copy) => _models.GetValueOrDefault(copy.Model);
 
-    private void Invalidate(ModelRecords parts)
+    private void Invalidate(GossipedModelRecords parts)
     {
         parts.View = null;
         _version++;
@@ -252,7 +252,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         };
     }
 
-    private void ApplyOriginReport(Record record, DownloadOriginCheckResult? finding)
+    private void ApplyOriginReport(Record record, UpstreamCheckResult? finding)
     {
         if (!DownloadOriginReportCodec.IsAboutModel(record)) return;
         var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.OriginReports;
@@ -261,7 +261,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         else GetForUpdate(record).OriginReports[record.Author] = finding;
     }
 
-    private ModelReplicationSnapshot? GetView(ModelRecords parts)
+    private ModelReplicationSnapshot? GetView(GossipedModelRecords parts)
     {
         if (parts.View is not null) return UpdateWatched(parts.View, parts);
         if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation, _charter) is not { } choice)
@@ -281,16 +281,16 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return UpdateWatched(parts.View, parts);
     }
 
-    private DownloadOriginVerdict CreateOriginView(
-        Hash256 model, ModelRecords parts, ImmutableArray<ModelSlicesOnNode> holders)
+    private UpstreamStatusVerdict CreateOriginView(
+        Hash256 model, GossipedModelRecords parts, ImmutableArray<ModelSlicesOnNode> holders)
     {
-        if (parts.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
+        if (parts.OriginReports.Count == 0) return UpstreamStatusVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
-            .Select(h => new DownloadOriginNodeReport(h.Node, parts.OriginReports[h.Node]));
-        return DownloadOriginVerdict.FromReports(model, reports, Timings);
+            .Select(h => new UpstreamStatusVote(h.Node, parts.OriginReports[h.Node]));
+        return UpstreamStatusVerdict.FromReports(model, reports, Timings);
     }
 
-    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, ModelRecords parts)
+    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, GossipedModelRecords parts)
     {
         if (_watched is null && view.IsWatched) return view;
         var watched = _watched?.Contains(parts.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))

@@ -13,7 +13,7 @@ public enum FailureDomainRule
 /// The rules that apply to every node of a network, including the target number of copies of each model slice (1 to 64)
 /// and the target slice size (1 MiB to 1 TiB).
 /// </summary>
-public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domains, long SliceBytes)
+public sealed record Policy(int Copies, TimingProfile Timings, FailureDomainRule Domains, long SliceBytes)
 {
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
@@ -22,5 +22,5 @@ public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domai
     public bool MakesRoom { get; init; }
 
     /// <summary>Default rules: five copies, production timings, one copy per subnet, 1 GiB model slices.</summary>
-    public static Policy Default { get; } = new(5, Timings.Real, FailureDomainRule.Subnet, 1L << 30);
+    public static Policy Default { get; } = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30);
 }

@@ -29,7 +29,7 @@ public sealed record FileInspectionResult
     /// <summary>The weight shard files that this index file lists, relative to the model root.</summary>
     public ImmutableArray<WeightShardIndexEntry> Shards { get; init; } = [];
     /// <summary>Other files that this file requires, relative to the model root.</summary>
-    public ImmutableArray<RequiredFile> RequiredFiles { get; init; } = [];
+    public ImmutableArray<ExternalFileReference> RequiredFiles { get; init; } = [];
     /// <summary>Safety warnings about the file.</summary>
     public ImmutableArray<FileSafetyWarning> Hazards { get; init; } = [];
     /// <summary>The file's structural error, or null.</summary>

@@ -8,9 +8,9 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
     /// <summary>Maximum size of a config file that is parsed, in bytes.</summary>
     public const long MaxFileBytes = 64 << 20;
 
-    private Key _key;
+    private ConfigJsonKey _key;
 
-    private enum Key { Other, Architectures, ModelType, ClassName, AutoMap }
+    private enum ConfigJsonKey { Other, Architectures, ModelType, ClassName, AutoMap }
 
     /// <summary>
     /// The model's architecture: the first "architectures" entry or "_class_name", otherwise "model_type", otherwise
@@ -34,7 +34,7 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
         var token = reader.TokenType;
         ReadQuantisation(ref reader, at);
         if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) OnTopLevelKey(ref reader);
-        else if (_key == Key.AutoMap) HasAutoMap |= token is JsonTokenType.String;
+        else if (_key == ConfigJsonKey.AutoMap) HasAutoMap |= token is JsonTokenType.String;
         else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) OnStringValue(ref reader, at);
     }
 
@@ -42,15 +42,16 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
     protected override void OnEndOfFile() => Complete();
 
     private void OnTopLevelKey(ref Utf8JsonReader reader) =>
-        _key = reader.ValueTextEquals("architectures"u8) ? Key.Architectures
-            : reader.ValueTextEquals("model_type"u8) ? Key.ModelType
-            : reader.ValueTextEquals("_class_name"u8) ? Key.ClassName
-            : reader.ValueTextEquals("auto_map"u8) ? Key.AutoMap : Key.Other;
+        _key = reader.ValueTextEquals("architectures"u8) ? ConfigJsonKey.Architectures
+            : reader.ValueTextEquals("model_type"u8) ? ConfigJsonKey.ModelType
+            : reader.ValueTextEquals("_class_name"u8) ? ConfigJsonKey.ClassName
+            : reader.ValueTextEquals("auto_map"u8) ? ConfigJsonKey.AutoMap : ConfigJsonKey.Other;
 
     private void OnStringValue(ref Utf8JsonReader reader, long at)
     {
-        if (_key == Key.ModelType && reader.CurrentDepth == 1) _modelType = SanitiseName(ReadText(ref reader, at));
-        else if (_key is Key.Architectures or Key.ClassName && _architecture.Length == 0)
+        if (_key == ConfigJsonKey.ModelType && reader.CurrentDepth == 1)
+            _modelType = SanitiseName(ReadText(ref reader, at));
+        else if (_key is ConfigJsonKey.Architectures or ConfigJsonKey.ClassName && _architecture.Length == 0)
             _architecture = SanitiseName(ReadText(ref reader, at));
     }
 

@@ -65,7 +65,7 @@ public sealed record ModelInspectionResult(
 
     /// <summary>Finds external tensor files that are shorter than the model file that refers to them expects.</summary>
     private static IEnumerable<FormatError> FindTruncatedFiles(
-        IReadOnlyList<FileInspectionResult> files, List<RequiredFile> needed)
+        IReadOnlyList<FileInspectionResult> files, List<ExternalFileReference> needed)
     {
         if (needed.Count == 0) yield break;
         var sizes = new SortedDictionary<string, long>(StringComparer.Ordinal);
@@ -78,7 +78,7 @@ public sealed record ModelInspectionResult(
 
     /// <summary>Collects the safety warnings. External tensor data files are not reported as unrecognised.</summary>
     private static ImmutableArray<FileSafetyWarning> CollectHazards(
-        IReadOnlyList<FileInspectionResult> files, List<RequiredFile> needed)
+        IReadOnlyList<FileInspectionResult> files, List<ExternalFileReference> needed)
     {
         var tensorDataPaths = new SortedSet<string>(needed.Select(n => n.Path), StringComparer.Ordinal);
         return
@@ -114,8 +114,8 @@ public sealed record ModelInspectionResult(
 
     /// <summary>Counts the weight files by their headers or names or, failing that, by file type.</summary>
     private static int CountPresent(
-        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed, List<RequiredFile> needed,
-        WeightShardFileInventory sets)
+        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed,
+        List<ExternalFileReference> needed, WeightShardFileInventory sets)
     {
         var named = new SortedSet<string>(sets.Present, StringComparer.Ordinal);
         named.UnionWith(indexed.Select(s => s.File));

@@ -15,16 +15,17 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
     private const int MaxTextBytes = 4096;
     private const int MaxDepth = 64;
 
-    private readonly Stack<(Kind Kind, long End)> _open = new([(Kind.Model, fileBytes)]);
+    private readonly Stack<(OnnxFieldKind Kind, long End)> _open = new([(OnnxFieldKind.Model, fileBytes)]);
     private readonly SortedDictionary<string, long> _files = new(StringComparer.Ordinal);
     private string _key = "", _location = "";
     private long _offset, _length;
 
     /// <summary>The ONNX messages and fields that lead to tensors.</summary>
-    private enum Kind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
+    private enum OnnxFieldKind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
 
     /// <summary>External tensor files, relative to this file's folder, with their minimum sizes.</summary>
-    public ImmutableArray<RequiredFile> RequiredFiles => [.. _files.Select(f => new RequiredFile(f.Key, f.Value))];
+    public ImmutableArray<ExternalFileReference> RequiredFiles =>
+        [.. _files.Select(f => new ExternalFileReference(f.Key, f.Value))];
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
@@ -71,13 +72,14 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
             return 0;
         }
         var kind = GetChildKind(_open.Peek().Kind, field);
-        if (kind is Kind.Key or Kind.Value && length <= MaxTextBytes)
+        if (kind is OnnxFieldKind.Key or OnnxFieldKind.Value && length <= MaxTextBytes)
         {
             if (window.Length - at < (int)length) return 0;
             OnEntryText(kind, Encoding.UTF8.GetString(window.Slice(at, (int)length)));
             return at + (int)length;
         }
-        if (kind is Kind.None or Kind.Key or Kind.Value || _open.Count == MaxDepth) SkipField((long)length, at);
+        if (kind is OnnxFieldKind.None or OnnxFieldKind.Key or OnnxFieldKind.Value || _open.Count == MaxDepth)
+            SkipField((long)length, at);
         else _open.Push((kind, end));
         return at;
     }
@@ -88,9 +90,9 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
         else Skip(bytes);
     }
 
-    private void OnEntryText(Kind kind, string text)
+    private void OnEntryText(OnnxFieldKind kind, string text)
     {
-        if (kind == Kind.Key) _key = text;
+        if (kind == OnnxFieldKind.Key) _key = text;
         else if (_key == "location") _location = text;
         else if (long.TryParse(text, out var number) && number >= 0)
         {
@@ -101,7 +103,7 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
 
     private void CloseMessage()
     {
-        if (_open.Pop().Kind != Kind.Tensor) return;
+        if (_open.Pop().Kind != OnnxFieldKind.Tensor) return;
         if (_location.StartsWith("./", StringComparison.Ordinal)) _location = _location[2..];
         if (_location.Length > 0 && ModelPath.Validate(_location) is null
             && (_files.Count < MaxFiles || _files.ContainsKey(_location)))
@@ -110,18 +112,19 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
         (_location, _offset, _length) = ("", 0, 0);
     }
 
-    private static Kind GetChildKind(Kind kind, int field) => (kind, field) switch
+    private static OnnxFieldKind GetChildKind(OnnxFieldKind kind, int field) => (kind, field) switch
     {
-        (Kind.Model, 7) or (Kind.Attribute, 6 or 11) => Kind.Graph,
-        (Kind.Model, 25) => Kind.Function,
-        (Kind.Graph, 1) or (Kind.Function, 7) => Kind.Node,
-        (Kind.Node, 5) => Kind.Attribute,
-        (Kind.Graph, 5) or (Kind.Attribute, 5 or 10) or (Kind.Sparse, 1 or 2) => Kind.Tensor,
-        (Kind.Graph, 15) or (Kind.Attribute, 22 or 23) => Kind.Sparse,
-        (Kind.Tensor, 13) => Kind.Entry,
-        (Kind.Entry, 1) => Kind.Key,
-        (Kind.Entry, 2) => Kind.Value,
-        _ => Kind.None,
+        (OnnxFieldKind.Model, 7) or (OnnxFieldKind.Attribute, 6 or 11) => OnnxFieldKind.Graph,
+        (OnnxFieldKind.Model, 25) => OnnxFieldKind.Function,
+        (OnnxFieldKind.Graph, 1) or (OnnxFieldKind.Function, 7) => OnnxFieldKind.Node,
+        (OnnxFieldKind.Node, 5) => OnnxFieldKind.Attribute,
+        (OnnxFieldKind.Graph, 5) or (OnnxFieldKind.Attribute, 5 or 10) or (OnnxFieldKind.Sparse, 1 or 2) =>
+            OnnxFieldKind.Tensor,
+        (OnnxFieldKind.Graph, 15) or (OnnxFieldKind.Attribute, 22 or 23) => OnnxFieldKind.Sparse,
+        (OnnxFieldKind.Tensor, 13) => OnnxFieldKind.Entry,
+        (OnnxFieldKind.Entry, 1) => OnnxFieldKind.Key,
+        (OnnxFieldKind.Entry, 2) => OnnxFieldKind.Value,
+        _ => OnnxFieldKind.None,
     };
 
     /// <summary>Reads a protobuf varint. Returns false if it is incomplete or invalid.</summary>

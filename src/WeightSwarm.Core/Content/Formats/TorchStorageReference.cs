@@ -7,17 +7,17 @@ namespace WeightSwarm.Core.Content.Formats;
 internal sealed record TorchStorageReference(string Key, long Bytes)
 {
     /// <summary>A storage class, such as torch.FloatStorage, with its bytes per element (0 if unknown).</summary>
-    internal sealed record Type(int Bytes);
+    internal sealed record TorchStorageType(int Bytes);
 
     /// <summary>Returns the storage class that a pickle global names, or null for other globals.</summary>
-    public static Type? FindType(string module, string name) =>
+    public static TorchStorageType? FindType(string module, string name) =>
         module is "torch" or "torch.cuda" or "torch.storage" && name.EndsWith("Storage", StringComparison.Ordinal)
-            ? new Type(GetElementBytes(name[..^"Storage".Length]))
+            ? new TorchStorageType(GetElementBytes(name[..^"Storage".Length]))
             : null;
 
     /// <summary>Parses a storage tuple. Returns null for any other tuple.</summary>
     public static TorchStorageReference? FromTuple(ReadOnlySpan<object?> items) =>
-        items is ["storage", Type type, string key, _, long elements, ..] && elements >= 0
+        items is ["storage", TorchStorageType type, string key, _, long elements, ..] && elements >= 0
             ? new TorchStorageReference(key, (long)UInt128.Min((UInt128)(ulong)elements * (uint)type.Bytes, 1UL << 60))
             : null;
 

@@ -35,7 +35,7 @@ public static class SecretScanner
     /// </summary>
     public static bool IsEssential(string path) =>
         _loaderSuffixes.Any(suffix => path.EndsWith(suffix, StringComparison.Ordinal))
-        || _loaderFiles.Contains(path[(path.LastIndexOf('/') + 1)..]) || AccompanyingFiles.IsDocument(path);
+        || _loaderFiles.Contains(path[(path.LastIndexOf('/') + 1)..]) || CompanionFileFinder.IsDocument(path);
 
     // A token is one long run of letters and digits, unlike a name such as hf_llama3_8b_instruct_merged_step_2000.
     private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix, bool hasUnderscores = false)

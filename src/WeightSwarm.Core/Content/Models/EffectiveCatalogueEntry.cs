@@ -17,7 +17,7 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
     /// entries. Curators' aliases are combined, each within its author's scope.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
-        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CatalogueStorageBudgetChecker curation,
+        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetChecker curation,
         Charter? charter)
     {
         var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);

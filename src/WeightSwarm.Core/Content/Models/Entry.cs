@@ -13,7 +13,7 @@ public sealed record Entry
     /// <summary>The model's Git commit id, or a revision name derived from its content.</summary>
     public required string Revision { get; init; }
     /// <summary>Whether the model has all the files of its commit or a selection, as stated when added.</summary>
-    public CommitCoverage Extent { get; init; }
+    public GitCommitFileCoverage Extent { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
@@ -44,7 +44,7 @@ public sealed record Entry
     public string Source { get; init; } = "";
     /// <summary>
     /// The base URL from which the files can be downloaded, as given when the model was added; may be empty. See
-    /// <see cref="Models.Origin"/>. Its data is always verified, and never counts as a copy.
+    /// <see cref="Models.WebSeedUrl"/>. Its data is always verified, and never counts as a copy.
     /// </summary>
     public string Origin { get; init; } = "";
     /// <summary>

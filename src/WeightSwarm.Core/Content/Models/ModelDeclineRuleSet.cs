@@ -26,7 +26,7 @@ public sealed class ModelDeclineRuleSet
     public bool IsEmpty => Rules.IsEmpty;
 
     /// <summary>Returns the first rule that declines a model, or null. Every node gets the same result.</summary>
-    public ModelDeclineRule? FindMatchingRule(DeclineRuleModelProperties model)
+    public ModelDeclineRule? FindMatchingRule(DeclineRuleInput model)
     {
         for (var i = 0; i < Rules.Length; i++)
             if (Applies(i, model))
@@ -34,11 +34,11 @@ public sealed class ModelDeclineRuleSet
         return null;
     }
 
-    /// <inheritdoc cref="FindMatchingRule(DeclineRuleModelProperties)"/>
+    /// <inheritdoc cref="FindMatchingRule(DeclineRuleInput)"/>
     public ModelDeclineRule? FindMatchingRule(Entry model) =>
-        IsEmpty ? null : FindMatchingRule(new DeclineRuleModelProperties(model));
+        IsEmpty ? null : FindMatchingRule(new DeclineRuleInput(model));
 
-    private bool Applies(int at, DeclineRuleModelProperties model)
+    private bool Applies(int at, DeclineRuleInput model)
     {
         var rule = Rules[at];
         return !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
@@ -49,10 +49,10 @@ public sealed class ModelDeclineRuleSet
 }
 
 /// <summary>The model properties that decline rules test, computed once.</summary>
-public sealed class DeclineRuleModelProperties
+public sealed class DeclineRuleInput
 {
     /// <summary>Reads the properties from a catalogue entry.</summary>
-    public DeclineRuleModelProperties(Entry model)
+    public DeclineRuleInput(Entry model)
     {
         (Bytes, Name) = (model.Bytes, AsciiCase.ToLower(model.Model));
         Hazards = model.Facts?.Hazards ?? [];

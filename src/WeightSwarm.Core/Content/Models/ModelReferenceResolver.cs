@@ -65,8 +65,8 @@ public static class ModelReferenceResolver
 
     /// <summary>Drops entries that have only some of a commit's files if another entry has all of them.</summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
-        entry.Extent != CommitCoverage.Commit
-        && found.Any(complete => complete.Extent == CommitCoverage.Commit && complete.Model == entry.Model
+        entry.Extent != GitCommitFileCoverage.Commit
+        && found.Any(complete => complete.Extent == GitCommitFileCoverage.Commit && complete.Model == entry.Model
             && entry.Revision.StartsWith(complete.Revision, StringComparison.Ordinal)));
 
     /// <summary>

@@ -44,7 +44,7 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return [.. bytes.Select(sum => checked((int)MerkleTree.CountLeaves(sum)))];
     }
 
-    private static void AddFile(long[] bytes, MetainfoFile file, int perSlice, long pieceLength)
+    private static void AddFile(long[] bytes, MetainfoFileEntry file, int perSlice, long pieceLength)
     {
         var end = file.FirstPiece + file.Pieces;
         for (var piece = file.FirstPiece; piece < end;)

@@ -18,11 +18,11 @@ public readonly record struct MerkleLeafPosition(int File, long Leaf);
 /// </summary>
 public sealed class SliceMerkleLeafMap
 {
-    private readonly ImmutableArray<MetainfoFile> _files;
+    private readonly ImmutableArray<MetainfoFileEntry> _files;
     private readonly int _piecesPerSlice;
     private readonly int _pieces;
 
-    private SliceMerkleLeafMap(ImmutableArray<MetainfoFile> files, long pieceLength, int piecesPerSlice)
+    private SliceMerkleLeafMap(ImmutableArray<MetainfoFileEntry> files, long pieceLength, int piecesPerSlice)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(piecesPerSlice, 1);
         _files = files;
@@ -50,7 +50,7 @@ public sealed class SliceMerkleLeafMap
     public int Slices => (_pieces - 1) / _piecesPerSlice + 1;
 
     /// <summary>Returns a file by its index.</summary>
-    public MetainfoFile GetFile(int index) => _files[index];
+    public MetainfoFileEntry GetFile(int index) => _files[index];
 
     /// <summary>Returns a model slice's Merkle leaves, one range per file; empty if there is no such slice.</summary>
     public ImmutableArray<MerkleLeafRange> GetRuns(int slice)

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>Whether a commit has a file or folder at some path.</summary>
-public enum CommitPathState
+public enum CommitPathPresence
 {
     /// <summary>The available git objects prove neither.</summary>
     Unknown,
@@ -30,16 +30,16 @@ public sealed class GitCommitListing
     }
 
     /// <summary>Looks up a '/'-separated path. Symbolic links are not followed.</summary>
-    public CommitPathState GetState(string path)
+    public CommitPathPresence GetState(string path)
     {
         var folder = _trees.GetValueOrDefault(_root);
         foreach (var name in path.Split('/'))
         {
-            if (folder is null) return CommitPathState.Unknown;
-            if (!folder.TryGetValue(name, out var item)) return CommitPathState.Absent;
+            if (folder is null) return CommitPathPresence.Unknown;
+            if (!folder.TryGetValue(name, out var item)) return CommitPathPresence.Absent;
             folder = item.IsFile ? [] : item.IsFolder ? _trees.GetValueOrDefault(item.Id) : null;
         }
-        return CommitPathState.Present;
+        return CommitPathPresence.Present;
     }
 
     /// <summary>Whether the commit provably has no files other than these.</summary>

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Torrents;
 internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> tokens, BencodeLimits limits)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
-    private readonly Frame[] _open = new Frame[limits.MaxDepth];
+    private readonly OpenListOrDictionary[] _open = new OpenListOrDictionary[limits.MaxDepth];
     private int _depth = 0;
     private int _position = 0;
     private string? _error;
@@ -58,7 +58,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         if (!Add(new BencodeToken(_position, 0, 0, kind))) return;
         var isDictionary = kind == BencodeKind.Dictionary;
         _open[_depth++] =
-            new Frame { Index = tokens.Count - 1, IsDictionary = isDictionary, ExpectsKey = isDictionary };
+            new() { Index = tokens.Count - 1, IsDictionary = isDictionary, ExpectsKey = isDictionary };
         _position++;
     }
 
@@ -123,7 +123,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         return false;
     }
 
-    private struct Frame
+    private struct OpenListOrDictionary
     {
         public int Index;
         public int KeyStart;

@@ -68,7 +68,7 @@ public sealed class Metainfo
     /// <summary>Piece length in bytes, a power of two.</summary>
     public long PieceLength { get; }
     /// <summary>The files in torrent order, without padding files.</summary>
-    public ImmutableArray<MetainfoFile> Files { get; }
+    public ImmutableArray<MetainfoFileEntry> Files { get; }
     /// <summary>Total size of the files in bytes, excluding padding.</summary>
     public long Bytes { get; }
     /// <summary>Number of pieces.</summary>
@@ -124,7 +124,7 @@ public sealed class Metainfo
     }
 
     /// <summary>Returns a file's piece layer, one hash per piece. Empty for a file of at most one piece.</summary>
-    public ReadOnlySpan<byte> GetPieceLayer(MetainfoFile file) =>
+    public ReadOnlySpan<byte> GetPieceLayer(MetainfoFileEntry file) =>
         file.Pieces > 1 ? Hashes.LayersByRoot[file.PiecesRoot].Span : default;
 
     /// <summary>Returns the index of the file that contains a piece. Empty files have no pieces.</summary>
@@ -189,7 +189,8 @@ public sealed class Metainfo
 
 /// <summary>The fields of a parsed .torrent. The derived v1-only info-hash is unset until it is needed.</summary>
 internal sealed record ParsedMetainfoFields(
-    string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, InfoHashes InfoHashes, MetainfoHashes Hashes);
+    string Name, long PieceLength, ImmutableArray<MetainfoFileEntry> Files, InfoHashes InfoHashes,
+    MetainfoHashes Hashes);
 
 /// <summary>The large sections of a .torrent, as views of its bytes. The v1 fields are empty if v2 only.</summary>
 internal sealed record MetainfoHashes(

@@ -15,14 +15,14 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
     // Nested folders let a small file tree expand into very long paths.
     private const long MaxPathCharacters = 32 << 20;
 
-    private readonly List<TreeFile> _files = [];
+    private readonly List<V2FileTreeEntry> _files = [];
     private readonly PathCollisionDetector _paths = new();
     private string _error = "";
     private string _name = "";
     private long _pieceLength;
     private long _pathCharacters;
 
-    private sealed record TreeFile(string Path, long Bytes, Hash256 Root);
+    private sealed record V2FileTreeEntry(string Path, long Bytes, Hash256 Root);
 
     public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes, bool isTrusted, InfoHashes? known = null)
     {
@@ -131,12 +131,12 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         if (properties.Pairs.Count() != (hasRoot ? 2 : 1))
             return FailCheck($"'{path}' has attributes, which are not accepted");
         if (_paths.Add(path) is { } collision) return FailCheck($"the path {collision}");
-        _files.Add(new TreeFile(path, bytes, root));
+        _files.Add(new V2FileTreeEntry(path, bytes, root));
         return true;
     }
 
     private SortedDictionary<Hash256, ReadOnlyMemory<byte>>? ReadLayers(
-        BencodeNode root, IReadOnlyList<MetainfoFile> files, out BencodeNode layers)
+        BencodeNode root, IReadOnlyList<MetainfoFileEntry> files, out BencodeNode layers)
     {
         var known = new SortedDictionary<Hash256, ReadOnlyMemory<byte>>();
         if (!root.TryGet("piece layers"u8, out layers) || layers.Kind != BencodeKind.Dictionary)
@@ -162,7 +162,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
 
     private ParsedMetainfoFields? BuildParts(
         BencodeNode info, BencodeNode layerNode, SortedDictionary<Hash256, ReadOnlyMemory<byte>> layers,
-        ImmutableArray<MetainfoFile> files, int pieces)
+        ImmutableArray<MetainfoFileEntry> files, int pieces)
     {
         var hasFiles = info.TryGet("files"u8, out var list);
         var hasPieces = info.TryGet("pieces"u8, out var node);

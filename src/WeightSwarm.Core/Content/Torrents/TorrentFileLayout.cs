@@ -6,18 +6,18 @@ namespace WeightSwarm.Core.Content.Torrents;
 internal static class TorrentFileLayout
 {
     /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
-    public static ImmutableArray<MetainfoFile> PlaceFiles(
+    public static ImmutableArray<MetainfoFileEntry> PlaceFiles(
         IEnumerable<(string Path, long Bytes, Hash256 Root)> files, long pieceLength, out long pieces)
     {
         pieces = 0;
-        var placed = ImmutableArray.CreateBuilder<MetainfoFile>();
+        var placed = ImmutableArray.CreateBuilder<MetainfoFileEntry>();
         foreach (var (path, bytes, root) in files)
         {
             var count = PieceLength.CountPieces(bytes, pieceLength);
             // The caller rejects a torrent over the limit; clamping only prevents overflow until then.
             var first = Math.Min(pieces, Metainfo.MaxPieces);
             count = Math.Min(count, Metainfo.MaxPieces + 1);
-            placed.Add(new MetainfoFile(path, bytes, root, first * pieceLength, 0, (int)first, (int)count));
+            placed.Add(new MetainfoFileEntry(path, bytes, root, first * pieceLength, 0, (int)first, (int)count));
             pieces += count;
         }
         return placed.DrainToImmutable();
@@ -27,11 +27,11 @@ internal static class TorrentFileLayout
     /// Adds padding after every file, including the last, unless the torrent has a single file. This follows BEP 52 and
     /// libtorrent since 2.0.8.
     /// </summary>
-    public static ImmutableArray<MetainfoFile> AddPadding(
-        ImmutableArray<MetainfoFile> files, long pieceLength, bool hasMultipleFiles) =>
+    public static ImmutableArray<MetainfoFileEntry> AddPadding(
+        ImmutableArray<MetainfoFileEntry> files, long pieceLength, bool hasMultipleFiles) =>
         hasMultipleFiles ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
             : files;
 
-    public static ImmutableArray<MetainfoFile> RemoveTailPadding(ImmutableArray<MetainfoFile> files) =>
+    public static ImmutableArray<MetainfoFileEntry> RemoveTailPadding(ImmutableArray<MetainfoFileEntry> files) =>
         files.SetItem(files.Length - 1, files[^1] with { PadBytes = 0 });
 }

@@ -7,7 +7,7 @@ internal static class V1FileListValidator
     /// Returns an error, or null if the v1 file list matches the v2 files. Padding after the last file is optional,
     /// because libtorrent up to 2.0.7 omitted it.
     /// </summary>
-    public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
+    public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFileEntry> files, out bool tailPadded)
     {
         tailPadded = true;
         if (list.Kind != BencodeKind.List) return "its v1 'files' value is not a list";
@@ -27,7 +27,7 @@ internal static class V1FileListValidator
         return entries.MoveNext() ? "it has more v1 files than its file tree" : null;
     }
 
-    private static bool IsFile(BencodeNode entry, MetainfoFile file) =>
+    private static bool IsFile(BencodeNode entry, MetainfoFileEntry file) =>
         entry.Pairs.Count() == 2 && HasLength(entry, file.Bytes) && HasPath(entry, file.Path);
 
     private static bool IsPad(BencodeNode entry, long bytes) =>

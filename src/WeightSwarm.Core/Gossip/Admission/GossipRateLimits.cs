@@ -49,9 +49,9 @@ internal sealed record GossipRateLimits
     /// </summary>
     public required TokenBucketRate UnknownAuthors { get; init; }
 
-    public static GossipRateLimits Create(Timings timings)
+    public static GossipRateLimits Create(TimingProfile timings)
     {
-        var speedup = Math.Max(1, Timings.Real.TickMs / timings.TickMs);
+        var speedup = Math.Max(1, TimingProfile.Real.TickMs / timings.TickMs);
         return new GossipRateLimits
         {
             Records = new TokenBucketRate(4096, 200 * One).Scale(speedup),

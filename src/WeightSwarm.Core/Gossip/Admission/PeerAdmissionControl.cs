@@ -28,8 +28,8 @@ internal sealed class PeerAdmissionControl(
     private readonly AuthorRateLimiter _authors = new();
     private readonly ulong _evictionSecret =
         SplitMix64.Mix(BinaryPrimitives.ReadUInt64BigEndian(secret.Span) ^ 0x65766963745F7631);
-    private GossipRateLimits _limits = GossipRateLimits.Create(Timings.Real);
-    private Timings _limitsTimings = Timings.Real;
+    private GossipRateLimits _limits = GossipRateLimits.Create(TimingProfile.Real);
+    private TimingProfile _limitsTimings = TimingProfile.Real;
 
     /// <summary>Violation counts for all peers since startup.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _scores.Violations;
@@ -47,7 +47,7 @@ internal sealed class PeerAdmissionControl(
         foreach (var ban in bans)
         {
             _bans.Put(ban, now.MonotonicMs);
-            if (ban.UntilMs > now.MonotonicMs) outbox.Add(new CoreOutput.Ban(ban));
+            if (ban.UntilMs > now.MonotonicMs) outbox.Add(new CoreOutput.BanPeerRequest(ban));
         }
         foreach (var (peer, points) in scores) _scores.Restore(peer, points, now.MonotonicMs);
     }
@@ -122,7 +122,7 @@ internal sealed class PeerAdmissionControl(
             return null;
         var ban = _bans.Add(peer, remote, $"{violation.Detail} ({violation.Violation})", now.MonotonicMs);
         _scores.ResetAfterBan(peer, now.MonotonicMs);
-        outbox.Add(new CoreOutput.Ban(ban));
+        outbox.Add(new CoreOutput.BanPeerRequest(ban));
         return ban;
     }
 

@@ -23,7 +23,7 @@ internal sealed class CatalogueShardReconciler(
     /// <summary>Monotonic time at which the per-shard record indexes can be dropped, unless used before then.</summary>
     public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     /// <summary>
     /// Drops the per-shard record indexes once they are unused. An unsharded node keeps them only while peers ask to

@@ -66,7 +66,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     /// Enters sharded mode and subscribes to the given catalogue shards, most important first. Shards whose records
     /// have already arrived need no new wait.
     /// </summary>
-    public void Shard(IEnumerable<int> wanted, Timings timings, Instant now)
+    public void Shard(IEnumerable<int> wanted, TimingProfile timings, Instant now)
     {
         var knewAll = _leftMs is null && now.MonotonicMs - startedMs >= GetSettleMs(timings);
         (IsSharded, _leftMs) = (true, null);
@@ -87,7 +87,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     /// Subscribes to the catalogue shards that are wanted now and drops those that have long been unwanted. Returns
     /// whether the subscriptions changed.
     /// </summary>
-    public bool Renew(IEnumerable<int> wanted, Timings timings, Instant now)
+    public bool Renew(IEnumerable<int> wanted, TimingProfile timings, Instant now)
     {
         if (!IsSharded) return false;
         var added = Subscribe(wanted, knows: false, now);
@@ -106,7 +106,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     /// <summary>
     /// Marks catalogue shards as usable once their records have had time to arrive; true if any changed.
     /// </summary>
-    public bool UpdateWatched(Timings timings, Instant now)
+    public bool UpdateWatched(TimingProfile timings, Instant now)
     {
         var changed = false;
         if (_leftMs is { } left && now.MonotonicMs - left >= GetSettleMs(timings))
@@ -151,13 +151,13 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     }
 
     /// <summary>Returns the time allowed for a new shard's records to arrive: two reconciliation intervals.</summary>
-    private static long GetSettleMs(Timings timings) => 2 * timings.ReconcileMs;
+    private static long GetSettleMs(TimingProfile timings) => 2 * timings.ReconcileMs;
 
-    private static long GetSettleAloneMs(Timings timings) => 6 * GetSettleMs(timings);
+    private static long GetSettleAloneMs(TimingProfile timings) => 6 * GetSettleMs(timings);
 
     /// <summary>
     /// Returns how long an unneeded subscription is kept (normally an hour), so that it is not added and dropped with
     /// every fetch.
     /// </summary>
-    private static long GetRetentionMs(Timings timings) => 12 * timings.ReconcileMs;
+    private static long GetRetentionMs(TimingProfile timings) => 12 * timings.ReconcileMs;
 }

@@ -77,7 +77,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
         if (session.Outbound || IPAddress.IsLoopback(remote)) return;
         if (!IsOnLan(remote)) Set(remote, GetForFamily(remote) with { Reached = true });
         if (hello.GossipPort is 0 or > 65535) return;
-        outbox.Add(new CoreOutput.DialBack(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
+        outbox.Add(
+            new CoreOutput.DialBackRequest(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
     }
 
     public void OnDialBackEnded(CoreInput.DialBackEnded input)

@@ -36,7 +36,7 @@ internal sealed class PeerAddressDirectory(
 
     public bool HasPeers => _byPeer.Count > 0;
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     public IReadOnlyList<PeerAddress> GetAddresses(NodeId peer) => _byPeer.GetValueOrDefault(peer) ?? [];
 
@@ -118,7 +118,7 @@ internal sealed class PeerAddressDirectory(
     public void Dial(PeerAddress address)
     {
         SetDialling(address, true);
-        outbox.Add(new CoreOutput.Dial(address.EndPoint, address.Peer));
+        outbox.Add(new CoreOutput.DialPeerRequest(address.EndPoint, address.Peer));
     }
 
     public void OnDialFailed(IPEndPoint endPoint, Instant now)

@@ -33,7 +33,7 @@ internal sealed class AntiEntropy(
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
     public long RandomPeerDueMs => PeriodicSchedule.GetNextDueMs(_lastRandomMs, Timings.ReconcileFarMs);
 
-    private Timings Timings => records.Timings;
+    private TimingProfile Timings => records.Timings;
 
     public void OnRandomPeerReconciled(Instant now) => _lastRandomMs = now.MonotonicMs;
 

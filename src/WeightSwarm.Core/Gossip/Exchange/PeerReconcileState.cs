@@ -53,7 +53,7 @@ internal sealed class PeerReconcileState
     /// Schedules another reconciliation soon. It catches the records that arrive after a new stream's first
     /// reconciliation, but before the peer becomes a gossip neighbour.
     /// </summary>
-    public void RepeatSoon(Timings timings, Instant now) =>
+    public void RepeatSoon(TimingProfile timings, Instant now) =>
         (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);
 
     /// <summary>Marks the next reconciliation as waiting for its turn, unless it already is.</summary>

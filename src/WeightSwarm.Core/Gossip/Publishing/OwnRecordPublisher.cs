@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
     RecordSigner author, GossipRecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
-    CoreOutputCollector outbox, CurrentInputTime time)
+    CoreOutputCollector outbox, StateMachineClock time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
@@ -29,7 +29,7 @@ internal sealed class OwnRecordPublisher(
     {
         if (records.OfferLocal(record, time.Now) is not (AddRecordResult.Accepted or AddRecordResult.Equivocation))
             return;
-        outbox.Add(new CoreOutput.Persist(record));
+        outbox.Add(new CoreOutput.SaveRecordRequest(record));
         views.OnAccepted(record, time.Now);
         gossip.Publish(record, time.Now);
     }

@@ -22,14 +22,14 @@ internal sealed class SwarmViewUpdater(
     public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
 
     /// <summary>Removes the records outside the given catalogue shards (buckets).</summary>
-    public void Restrict(ShardedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
+    public void Restrict(SubscribedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
     public void OnRemoved(Record record, Instant now)
     {
         views.OnExpired(record, now);
         if (record.Kind == RecordKind.Observation)
             liveness.RemoveObservation(record.Author, new NodeId(RecordBodyCodec.GetModel(record)));
-        outbox.Add(new CoreOutput.Forget(record));
+        outbox.Add(new CoreOutput.DeleteRecordRequest(record));
     }
 
     private void OnRemoved(IEnumerable<Record> removed, Instant now)

@@ -45,7 +45,7 @@ public abstract record CoreInput
         SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
     /// <summary>The protocol state machine's event loop ran late by this many milliseconds.</summary>
-    public sealed record Lagged(long Ms) : CoreInput;
+    public sealed record EventLoopLagged(long Ms) : CoreInput;
 
     /// <summary>An attempt to dial a peer, requested by the protocol state machine, failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
@@ -54,7 +54,7 @@ public abstract record CoreInput
     public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
-    public sealed record Bootstrap(IReadOnlyList<IPEndPoint> Addresses) : CoreInput
+    public sealed record BootstrapRequested(IReadOnlyList<IPEndPoint> Addresses) : CoreInput
     {
         /// <summary>Whether to dial the addresses immediately, even if earlier dials failed.</summary>
         public bool DialNow { get; init; }
@@ -64,7 +64,7 @@ public abstract record CoreInput
     }
 
     /// <summary>The interface that carries all traffic has gone down, come up or changed its addresses.</summary>
-    public sealed record InterfaceChanged : CoreInput;
+    public sealed record NetworkInterfaceChanged : CoreInput;
 
     /// <summary>
     /// Untrusted peer addresses from the DHT. Of those that have never responded, at most 32 are kept, and each is
@@ -82,10 +82,10 @@ public abstract record CoreInput
     /// Publish a record, such as the network rules or a catalogue entry, that was signed with a key held on this
     /// machine.
     /// </summary>
-    public sealed record Publish(Record Record) : CoreInput;
+    public sealed record RecordPublishRequested(Record Record) : CoreInput;
 
     /// <summary>The information that this node publishes about itself has changed.</summary>
-    public sealed record DescriptionChanged(NodeSelfDescription Self) : CoreInput;
+    public sealed record NodeDescriptionChanged(NodeSelfDescription Self) : CoreInput;
 
     /// <summary>The disk space available for another model slice changed.</summary>
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
@@ -108,10 +108,10 @@ public abstract record CoreInput
     }
 
     /// <summary>The complete set of models that can currently be downloaded from their origin (source URL).</summary>
-    public sealed record OriginsUsable(ImmutableSortedSet<Hash256> Models) : CoreInput;
+    public sealed record UsableWebSeedsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>This node checked a model's download URL (origin) and has a result to publish or republish.</summary>
-    public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
+    public sealed record UpstreamChecked(Hash256 Model, UpstreamCheckResult Finding) : CoreInput;
 
     /// <summary>
     /// An HTTP client needs a model slice that is not stored here. It is fetched into the read cache without notifying
@@ -120,13 +120,13 @@ public abstract record CoreInput
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
     /// <summary>An HTTP client has started to read model slices. They are not evicted until the read ends.</summary>
-    public sealed record ReadStarted(SliceRead Read) : CoreInput;
+    public sealed record SliceReadStarted(SliceReadRequest Read) : CoreInput;
 
     /// <summary>An HTTP client has finished reading model slices, or has disconnected.</summary>
-    public sealed record ReadEnded(SliceRead Read) : CoreInput;
+    public sealed record SliceReadEnded(SliceReadRequest Read) : CoreInput;
 
     /// <summary>The previous run's read cache index. Must arrive before pinned models and stored slices do.</summary>
-    public sealed record CacheRestored(IReadOnlyList<CacheMarks> Saved) : CoreInput;
+    public sealed record CacheRestored(IReadOnlyList<CachedSliceRecency> Saved) : CoreInput;
 
     /// <summary>The node's owner has added a model, so its cached slices become regular, advertised replicas.</summary>
     public sealed record ModelAdded(Hash256 Model) : CoreInput;
@@ -137,18 +137,20 @@ public abstract record CoreInput
     /// </summary>
     public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
 
-    /// <summary>A <see cref="CoreOutput.Evict"/> has been handled, and the resulting free space reported.</summary>
+    /// <summary>
+    /// A <see cref="CoreOutput.EvictSliceRequest"/> has been handled, and the resulting free space reported.
+    /// </summary>
     public sealed record EvictionEnded(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>Every torrent piece of a model slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node has these model slices, from an earlier run or in the user's own seeded files.</summary>
-    public sealed record SlicesHeld(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
+    public sealed record HeldSlicesReported(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>
-    /// All model slices stored by previous runs have been reported through <see cref="SlicesHeld"/>. Any other slice
-    /// that those runs advertised is gone.
+    /// All model slices stored by previous runs have been reported through <see cref="HeldSlicesReported"/>. Any other
+    /// slice that those runs advertised is gone.
     /// </summary>
     public sealed record StartupLoadCompleted : CoreInput;
 
@@ -156,10 +158,10 @@ public abstract record CoreInput
     /// Reports whether the I/O layer still has to scan its folders for replicas that are missing from its database. No
     /// fetch starts until that scan or the waiting period after startup has ended.
     /// </summary>
-    public sealed record FolderSearchChanged(bool IsPending) : CoreInput;
+    public sealed record ReplicaSearchStateChanged(bool IsPending) : CoreInput;
 
     /// <summary>A model's stored slices that are on an unavailable volume; empty once the volume is back.</summary>
-    public sealed record SlicesAway(Hash256 Model, SliceSet Slices) : CoreInput;
+    public sealed record UnavailableSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 
     /// <summary>A model slice stored on this node is no longer known to be intact.</summary>
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
@@ -172,7 +174,8 @@ public abstract record CoreInput
     }
 
     /// <summary>A fetch's progress: a percentage, and the parts of the model slice verified on disk.</summary>
-    public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts) : CoreInput;
+    public sealed record SliceFetchProgressed(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts)
+        : CoreInput;
 
     /// <summary>A fetch failed.</summary>
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;
@@ -181,19 +184,19 @@ public abstract record CoreInput
     /// The complete set of requests to free disk space, caused by the owner or by a volume's state. Replaces the
     /// previous set.
     /// </summary>
-    public sealed record ReleaseDemanded(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
+    public sealed record FreeSpaceRequestsChanged(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
     /// <summary>The complete set of models of which the owner wants a whole copy on this node.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
-    public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
+    public sealed record WantedModelsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
     /// A challenge ended in which another node had to prove that it has a model slice. That node may also plan to
     /// delete its own copy: <paramref name="TicketMs"/> is when it says it announced this, or 0 if it has not.
     /// </summary>
-    public sealed record ProofEnded(
+    public sealed record PossessionChallengeEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
         : CoreInput;
 
@@ -202,20 +205,21 @@ public abstract record CoreInput
         : CoreInput;
 
     /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
-    public sealed record TimedEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
+    public sealed record TimedChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>
     /// A challenge ended in which another node had to prove its announced download progress. <paramref name="Fault"/>
     /// describes a bad answer, or is empty.
     /// </summary>
-    public sealed record ProgressEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+    public sealed record FetchProgressChallengeEnded(
+        ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
     public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Saved) : CoreInput;
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
-    public sealed record TrashHeld(Hash256 Model, SliceSet Slices) : CoreInput;
+    public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 
     /// <summary>The time for the next gossip broadcast, given by <c>NextBroadcastMs</c>, has come.</summary>
     public sealed record BroadcastDue : CoreInput;

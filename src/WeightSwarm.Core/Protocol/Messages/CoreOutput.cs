@@ -15,83 +15,85 @@ public abstract record CoreOutput
     }
 
     /// <summary>Send a frame.</summary>
-    public sealed record Send(SessionId Session, V1.Frame Frame) : CoreOutput;
+    public sealed record SendFrameRequest(SessionId Session, V1.Frame Frame) : CoreOutput;
 
     /// <summary>Open a stream. <paramref name="Peer"/> is the expected node, or null to accept any.</summary>
-    public sealed record Dial(IPEndPoint Address, NodeId? Peer) : CoreOutput;
+    public sealed record DialPeerRequest(IPEndPoint Address, NodeId? Peer) : CoreOutput;
 
     /// <summary>
     /// Dial back a peer at its advertised port, and report the result as <see cref="CoreInput.DialBackEnded"/>.
     /// </summary>
-    public sealed record DialBack(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
+    public sealed record DialBackRequest(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
 
     /// <summary>Close a stream and send the reason to the peer.</summary>
-    public sealed record Close(SessionId Session, string Reason) : CoreOutput;
+    public sealed record CloseSessionRequest(SessionId Session, string Reason) : CoreOutput;
 
     /// <summary>Reject a banned peer's connections early, and block its address too if that is banned.</summary>
-    public sealed record Ban(Messages.PeerBan Details) : CoreOutput;
+    public sealed record BanPeerRequest(Messages.PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
     public sealed record PeerReached(RememberedPeer Peer) : CoreOutput;
 
     /// <summary>Replace the peers to dial first after a restart.</summary>
-    public sealed record AnchorsChanged(IReadOnlyList<RememberedPeer> Anchors) : CoreOutput;
+    public sealed record AnchorPeersChanged(IReadOnlyList<RememberedPeer> Anchors) : CoreOutput;
 
     /// <summary>Save a record for the next run.</summary>
-    public sealed record Persist(Record Record) : CoreOutput;
+    public sealed record SaveRecordRequest(Record Record) : CoreOutput;
 
     /// <summary>Delete a saved record whose lease has ended.</summary>
-    public sealed record Forget(Record Record) : CoreOutput;
+    public sealed record DeleteRecordRequest(Record Record) : CoreOutput;
 
     /// <summary>Fetch a model slice.</summary>
-    public sealed record StartFetch(Hash256 Model, int Slice) : CoreOutput;
+    public sealed record StartFetchRequest(Hash256 Model, int Slice) : CoreOutput;
 
     /// <summary>Cancel the fetch of a model slice.</summary>
-    public sealed record StopFetch(Hash256 Model, int Slice) : CoreOutput;
+    public sealed record StopFetchRequest(Hash256 Model, int Slice) : CoreOutput;
 
     /// <summary>Challenge a node to prove it stores a model slice. The outcome is always reported back.</summary>
-    public sealed record RequestProof(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
+    public sealed record PossessionChallengeRequest(
+        NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
         : CoreOutput;
 
     /// <summary>
-    /// Challenge a node to prove that it stores 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> Merkle
+    /// Challenge a node to prove that it stores 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> Merkle
     /// leaves, selected by the nonce. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestAudit(ReplicaKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
+    public sealed record AuditChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a node to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> byte ranges, selected by the nonce, of
+    /// Ask a node to hash 1 to <see cref="TimedHashRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
     /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestTimedHash(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
+    public sealed record TimedChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
     /// Challenge a node that is fetching a model slice to prove that it has one Merkle leaf. The nonce selects the leaf
     /// from the parts that the node has announced as downloaded. The outcome is always reported back.
     /// </summary>
-    public sealed record RequestProgressProof(ReplicaKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
+    public sealed record FetchProgressChallengeRequest(
+        ReplicaKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
 
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
-    public sealed record SaveAudits(ReplicaKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
+    public sealed record SaveAuditHistoryRequest(ReplicaKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>
     /// Move a model slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other
     /// nodes, either proven or as this node last knew them. <c>Unproven</c> means that the owner's deadline passed, so
     /// the slice is being deleted without proof of those replicas.
     /// </summary>
-    public sealed record MoveToTrash(
+    public sealed record TrashSliceRequest(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
     /// <summary>Save which of a model's slices are in the read cache, and how recently each was read.</summary>
-    public sealed record SaveCache(CacheMarks Marks) : CoreOutput;
+    public sealed record SaveCacheRecencyRequest(CachedSliceRecency Marks) : CoreOutput;
 
     /// <summary>
     /// Delete a cached slice that another node has just proved it stores. Completion is always reported as
     /// <see cref="CoreInput.EvictionEnded"/>; if deletion fails, the slice is first reported as still stored.
     /// </summary>
-    public sealed record Evict(Hash256 Model, int Slice) : CoreOutput;
+    public sealed record EvictSliceRequest(Hash256 Model, int Slice) : CoreOutput;
 
     /// <summary>A request or response for content or a proof, passed on for the I/O layer to handle.</summary>
-    public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
+    public sealed record ContentFrameReceived(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

@@ -7,11 +7,11 @@ namespace WeightSwarm.Core.Protocol.Messages;
 internal sealed class CoreOutputCollector
 {
     private const int PushBytes = 48 * 1024;
-    private readonly SortedDictionary<SessionId, OpenPushFrame> _open = [];
+    private readonly SortedDictionary<SessionId, AppendablePushFrame> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
     /// <summary>The last frame queued for a session, if it is a push that can take more records.</summary>
-    private sealed class OpenPushFrame(V1.Push push)
+    private sealed class AppendablePushFrame(V1.Push push)
     {
         public V1.Push Push { get; } = push;
         public int Bytes { get; set; }
@@ -22,10 +22,10 @@ internal sealed class CoreOutputCollector
     public void Send(SessionId to, V1.Frame frame)
     {
         if (_open.Count > 0) _open.Remove(to);
-        Add(new CoreOutput.Send(to, frame));
+        Add(new CoreOutput.SendFrameRequest(to, frame));
     }
 
-    public void Close(SessionId session, string reason) => Add(new CoreOutput.Close(session, reason));
+    public void Close(SessionId session, string reason) => Add(new CoreOutput.CloseSessionRequest(session, reason));
 
     /// <summary>
     /// Pushes records in frames well below the size limit. Consecutive pushes to a session during one input share a
@@ -43,7 +43,7 @@ internal sealed class CoreOutputCollector
         {
             var push = new V1.Push();
             Send(to, new V1.Frame { Push = push });
-            _open.Add(to, open = new OpenPushFrame(push));
+            _open.Add(to, open = new AppendablePushFrame(push));
         }
         open.Push.Envelopes.Add(UnsafeByteOperations.UnsafeWrap(record.Bytes));
         open.Bytes += record.Bytes.Length;

@@ -32,7 +32,7 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
 
     /// <summary>Returns the Merkle leaf that the challenge asks for; null if its parts have no leaves.</summary>
     public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
-        StorageChallengeBlockSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
+        ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
 
 /// <summary>Creates and checks signed answers to challenges that test a fetch's reported download progress.</summary>

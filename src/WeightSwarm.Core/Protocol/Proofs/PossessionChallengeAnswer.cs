@@ -7,7 +7,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated possession challenge for 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> leaves, selected by
+/// A validated possession challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by
 /// the nonce.
 /// </summary>
 public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, int Leaves)
@@ -25,7 +25,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
     /// <summary>Decodes a challenge; null if it is out of limits.</summary>
     public static PossessionChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head
-        && message.Leaves is >= 1 and <= StorageChallengeBlockSelector.MaxLeaves
+        && message.Leaves is >= 1 and <= ChallengeLeafSelector.MaxLeaves
             ? new PossessionChallenge(head.Nonce, head.Model, head.Slice, (int)message.Leaves)
             : null;
 }
@@ -68,7 +68,7 @@ public static class PossessionChallengeAnswer
             case V1.AnswerState.Trash:
                 return new ChallengeVerdict(StorageChallengeOutcome.NotHeld, ticket, "");
             case V1.AnswerState.Held:
-                var drawn = StorageChallengeBlockSelector.Select(
+                var drawn = ChallengeLeafSelector.Select(
                     layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
                 var fault = PossessionProof.FindFault(
                     layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);

@@ -23,13 +23,13 @@ public static class AuditReportCodec
     private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
 
     /// <summary>Returns how long a passed audit is included in reports, in milliseconds.</summary>
-    public static long GetWindowMs(Timings timings) => timings.AuditMs * 3 / 2;
+    public static long GetWindowMs(TimingProfile timings) => timings.AuditMs * 3 / 2;
 
     /// <summary>Returns how long a replica counts as recently audited after passing, in milliseconds.</summary>
-    public static long GetFreshMs(Timings timings) => 2 * timings.AuditMs;
+    public static long GetFreshMs(TimingProfile timings) => 2 * timings.AuditMs;
 
     /// <summary>Returns the time to live of an audit report, in milliseconds.</summary>
-    public static long GetTtlMs(Timings timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
+    public static long GetTtlMs(TimingProfile timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
 
     /// <summary>Finds a node's unexpired audit report; null if there is none.</summary>
     public static Record? Find(GossipRecordSet records, NodeId auditor) =>
@@ -50,7 +50,7 @@ public static class AuditReportCodec
     /// are left out.
     /// </summary>
     public static V1.AuditReport Write(
-        IReadOnlyDictionary<ReplicaKey, ReplicaAuditHistory> copies, long unixMs, Timings timings)
+        IReadOnlyDictionary<ReplicaKey, ReplicaAuditHistory> copies, long unixMs, TimingProfile timings)
     {
         var passes = new SortedDictionary<(uint Ago, ulong Name), List<int>>();
         foreach (var (copy, audits) in copies)
@@ -79,7 +79,7 @@ public static class AuditReportCodec
     /// Returns when the report's author last audited a replica successfully, or 0 if it is not listed. The time is in
     /// Unix milliseconds by the author's clock, rounded down to an eighth of an audit period.
     /// </summary>
-    public static long GetPassedMs(Record report, ReplicaKey copy, Timings timings)
+    public static long GetPassedMs(Record report, ReplicaKey copy, TimingProfile timings)
     {
         var name = ComputeCopyId(copy.Holder, copy.Model);
         foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)

@@ -23,10 +23,10 @@ internal static class CatalogueEntryCodec
         Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
         Extent = body.Extent switch
         {
-            V1.Extent.Commit => CommitCoverage.Commit,
-            V1.Extent.Selection => CommitCoverage.Selection,
-            V1.Extent.Unconfirmed => CommitCoverage.Unconfirmed,
-            _ => CommitCoverage.Unknown,
+            V1.Extent.Commit => GitCommitFileCoverage.Commit,
+            V1.Extent.Selection => GitCommitFileCoverage.Selection,
+            V1.Extent.Unconfirmed => GitCommitFileCoverage.Unconfirmed,
+            _ => GitCommitFileCoverage.Unknown,
         },
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
@@ -60,9 +60,9 @@ internal static class CatalogueEntryCodec
             Revision = entry.Revision,
             Extent = entry.Extent switch
             {
-                CommitCoverage.Commit => V1.Extent.Commit,
-                CommitCoverage.Selection => V1.Extent.Selection,
-                CommitCoverage.Unconfirmed => V1.Extent.Unconfirmed,
+                GitCommitFileCoverage.Commit => V1.Extent.Commit,
+                GitCommitFileCoverage.Selection => V1.Extent.Selection,
+                GitCommitFileCoverage.Unconfirmed => V1.Extent.Unconfirmed,
                 _ => V1.Extent.Unspecified,
             },
             InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),
@@ -123,7 +123,7 @@ internal static class CatalogueEntryCodec
         body.Model.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
         body.Revision.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
         body.Licence.Length <= RecordBodyCodec.MaxTextLength && body.Source.Length <= RecordBodyCodec.MaxTextLength &&
-        body.Origin.Length <= Origin.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
+        body.Origin.Length <= WebSeedUrl.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
         subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
         (body.Facts is null || WeightMetadataCodec.IsValid(body.Facts));

@@ -20,7 +20,7 @@ internal sealed class CatalogueShardRecordIndexes(int bits)
     }
 
     /// <summary>Drops the indexes of empty catalogue shards that this node does not subscribe to.</summary>
-    public void Trim(ShardedRecordFilter filter)
+    public void Trim(SubscribedRecordFilter filter)
     {
         foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)
             .ToList())

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal static class DownloadOriginReportCodec
 {
-    public static V1.OriginReport Write(DownloadOriginCheckResult finding) => new()
+    public static V1.OriginReport Write(UpstreamCheckResult finding) => new()
     {
         State = (V1.OriginState)finding.State,
         Detail = finding.Detail,
@@ -23,14 +23,14 @@ internal static class DownloadOriginReportCodec
     /// Reads a report on a model's download origin, capping its times at the record's issue time; null if this version
     /// cannot interpret it.
     /// </summary>
-    public static DownloadOriginCheckResult? Read(Record record)
+    public static UpstreamCheckResult? Read(Record record)
     {
         try
         {
             var body = record.GetBody(V1.OriginReport.Parser);
             if (body.State is < V1.OriginState.There or > V1.OriginState.Gone) return null;
             var checkedMs = Math.Min(body.LookedMs, (ulong)record.IssuedMs);
-            return new DownloadOriginCheckResult(
+            return new UpstreamCheckResult(
                 (DownloadOriginState)body.State, body.Detail, (long)Math.Min(body.SinceMs, checkedMs), (long)checkedMs);
         }
         catch (Exception e) when (ProtobufErrors.IsMalformed(e))

@@ -29,7 +29,7 @@ public sealed class GossipRecordSet
     private readonly ReconciliationIndexes _indexes;
     private readonly SortedSet<NodeId> _equivocators = [];
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
-    private ShardedRecordFilter? _filter;
+    private SubscribedRecordFilter? _filter;
 
     /// <summary>
     /// Creates an empty set. <paramref name="known"/> shares verified records with other sets in this process.
@@ -49,7 +49,7 @@ public sealed class GossipRecordSet
     /// <summary>The newest network rules signed by the network's founder, or null if none have arrived.</summary>
     public Charter? Charter { get; private set; }
     /// <summary>The timings set by the network rules, or the production timings until the rules arrive.</summary>
-    public Timings Timings { get; private set; } = Timings.Real;
+    public TimingProfile Timings { get; private set; } = TimingProfile.Real;
     /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
     /// <summary>
@@ -194,7 +194,7 @@ public sealed class GossipRecordSet
     }
 
     /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
-    internal IReadOnlyList<Record> Restrict(ShardedRecordFilter filter)
+    internal IReadOnlyList<Record> Restrict(SubscribedRecordFilter filter)
     {
         var removed = List(record => !filter.Has(record));
         foreach (var record in removed) Remove(record.Key);

@@ -40,7 +40,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     public RecordReconciliationIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
     /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
-    public void Trim(ShardedRecordFilter kept) => _scopes?.Trim(kept);
+    public void Trim(SubscribedRecordFilter kept) => _scopes?.Trim(kept);
 
     /// <summary>Drops the partial indexes that an unsharded node built for sharded peers, once unused.</summary>
     public void ForgetScopes()

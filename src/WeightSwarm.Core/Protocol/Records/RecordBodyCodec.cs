@@ -70,7 +70,7 @@ public static class RecordBodyCodec
             Policy = new V1.Policy
             {
                 Copies = (uint)charter.Policy.Copies,
-                Pace = charter.Policy.Timings == Timings.Drill ? V1.PaceName.Drill : V1.PaceName.Real,
+                Pace = charter.Policy.Timings == TimingProfile.Drill ? V1.PaceName.Drill : V1.PaceName.Real,
                 Domains = (V1.DomainRule)charter.Policy.Domains,
                 SliceBytes = (ulong)charter.Policy.SliceBytes,
                 Private = charter.Policy.IsPrivate,
@@ -199,7 +199,7 @@ public static class RecordBodyCodec
     }
 
     private static Policy ReadPolicy(V1.Policy body) => new(
-        (int)body.Copies, body.Pace == V1.PaceName.Drill ? Timings.Drill : Timings.Real,
+        (int)body.Copies, body.Pace == V1.PaceName.Drill ? TimingProfile.Drill : TimingProfile.Real,
         body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
     {
         IsPrivate = body.Private,

@@ -22,7 +22,7 @@ internal sealed class AuditAssignmentScanner(
 
     private const int MaxDoublings = 5;
 
-    private readonly AuditTurnPlanner _turns = new(self, tracker, queue, findReport);
+    private readonly RoutineAuditPlanner _turns = new(self, tracker, queue, findReport);
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
     private readonly SortedDictionary<NodeId, (long StartedMs, bool IsAbsent)> _members = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;
@@ -38,9 +38,10 @@ internal sealed class AuditAssignmentScanner(
     public long NextMs { get; private set; } = long.MinValue;
 
     /// <summary>Whether the audit window has changed since the last scan, including by a wall clock jump.</summary>
-    public bool IsWindowDue(Timings timings, Instant now) => AuditWindows.GetWindow(now.UnixMs, timings) != _window;
+    public bool IsWindowDue(TimingProfile timings, Instant now) =>
+        AuditTimeWindows.GetWindow(now.UnixMs, timings) != _window;
 
-    /// <inheritdoc cref="AuditTurnPlanner.NoteMissed"/>
+    /// <inheritdoc cref="RoutineAuditPlanner.NoteMissed"/>
     public void NoteMissed(NodeId holder) => _turns.NoteMissed(holder);
 
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch, SwarmView view, Instant now)
@@ -56,8 +57,8 @@ internal sealed class AuditAssignmentScanner(
     public void Run(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
-        var window = AuditWindows.GetWindow(now.UnixMs, timings);
-        NextMs = now.MonotonicMs + AuditWindows.GetStartMs(window + 1, timings) - now.UnixMs;
+        var window = AuditTimeWindows.GetWindow(now.UnixMs, timings);
+        NextMs = now.MonotonicMs + AuditTimeWindows.GetStartMs(window + 1, timings) - now.UnixMs;
         if (window == _window && view.Version == _version && ReferenceEquals(_nodes, view.Nodes)) return;
         (_scanned, _schedule) = ((view, now), null);
         if (view.Version != _version) ScanChangedModels(view, now);
@@ -106,14 +107,14 @@ internal sealed class AuditAssignmentScanner(
         _seen[model.Entry.ModelId] = new ScannedModel(model, unknown);
     }
 
-    private void ScheduleNew(ReplicaKey copy, Timings timings, Instant now)
+    private void ScheduleNew(ReplicaKey copy, TimingProfile timings, Instant now)
     {
         // This node retries a replica that it marked as failed, regardless of the schedule, until it clears.
         if (!tracker.Get(copy).HasCredit) AddRetry(copy, now.MonotonicMs);
         else if (Schedule.GetAuditorRank(self, copy, AuditSchedule.GetEpoch(copy, now.UnixMs, timings)) >= 0)
             queue.Add(new ScheduledAudit(
                 copy, AuditCause.FirstHolding, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, timings.AuditMs / 480),
-                StorageChallengeBlockSelector.MaxLeaves));
+                ChallengeLeafSelector.MaxLeaves));
     }
 
     /// <summary>Handles restarts, and returns the nodes that have restarted or come back online.</summary>
@@ -161,14 +162,14 @@ internal sealed class AuditAssignmentScanner(
     /// Schedules new audits of failed replicas: one Merkle leaf after one audit period, then with exponential backoff,
     /// to limit the effort spent on dishonest nodes.
     /// </summary>
-    private void ScheduleRetries(Instant now, Timings timings)
+    private void ScheduleRetries(Instant now, TimingProfile timings)
     {
         foreach (var (copy, failedMs) in tracker.Failed)
         {
             var delayMs = Backoff.Compute(
                 timings.AuditMs, tracker.Get(copy).Fails - 1, timings.AuditMs << MaxDoublings);
             if (now.UnixMs - failedMs < delayMs || queue.Contains(copy)) continue;
-            AddRetry(copy, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, AuditWindows.GetLengthMs(0, timings)));
+            AddRetry(copy, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, AuditTimeWindows.GetLengthMs(0, timings)));
         }
     }
 
@@ -177,5 +178,5 @@ internal sealed class AuditAssignmentScanner(
     /// that can clear the failure.
     /// </summary>
     private void AddRetry(ReplicaKey copy, long dueMs) => queue.Add(new ScheduledAudit(
-        copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves));
+        copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / ChallengeLeafSelector.MaxLeaves));
 }

@@ -85,7 +85,7 @@ public sealed class AuditFreshnessEvaluator(
             tally.Count(slice, withOwnClaim: true);
             var verified = 0;
             for (var i = 0; i < tally.Statuses.Length; i++)
-                if (tally.Statuses[i] == ReplicaCountStatus.Counted &&
+                if (tally.Statuses[i] == ReplicaCountingDecision.Counted &&
                     IsVerified(new ReplicaKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
                     verified++;
             min = Math.Min(min, verified);

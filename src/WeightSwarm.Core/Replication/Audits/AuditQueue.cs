@@ -13,11 +13,11 @@ internal sealed class AuditQueue
         Comparer<ScheduledAudit>.Create((a, b) => (a.DueMs, a.Copy).CompareTo((b.DueMs, b.Copy)));
 
     private readonly SortedDictionary<ReplicaKey, ScheduledAudit> _byCopy = [];
-    private readonly SortedDictionary<NodeId, HolderAudits> _holders = [];
+    private readonly SortedDictionary<NodeId, PerHolderAuditQueue> _holders = [];
     private readonly SortedSet<(long ReadyMs, NodeId Holder)> _ready = [];
     private int _turns;
 
-    private sealed class HolderAudits
+    private sealed class PerHolderAuditQueue
     {
         public SortedSet<ScheduledAudit> Turns { get; } = new(_byDueTime);
         public SortedSet<ScheduledAudit> Others { get; } = new(_byDueTime);
@@ -83,17 +83,17 @@ internal sealed class AuditQueue
         Reorder(holder, audits);
     }
 
-    private HolderAudits GetOrAdd(NodeId holder) =>
-        _holders.TryGetValue(holder, out var audits) ? audits : _holders[holder] = new HolderAudits();
+    private PerHolderAuditQueue GetOrAdd(NodeId holder) =>
+        _holders.TryGetValue(holder, out var audits) ? audits : _holders[holder] = new PerHolderAuditQueue();
 
-    private void Remove(HolderAudits audits, ScheduledAudit audit)
+    private void Remove(PerHolderAuditQueue audits, ScheduledAudit audit)
     {
         _byCopy.Remove(audit.Copy);
         audits.GetSet(audit).Remove(audit);
         if (audit.Cause == AuditCause.Turn) _turns--;
     }
 
-    private void Reorder(NodeId holder, HolderAudits audits)
+    private void Reorder(NodeId holder, PerHolderAuditQueue audits)
     {
         var dueMs = Math.Min(audits.Turns.Min?.DueMs ?? long.MaxValue, audits.Others.Min?.DueMs ?? long.MaxValue);
         var readyMs = audits.IsChallenged ? long.MaxValue : Math.Max(dueMs, audits.NotBeforeMs);

@@ -19,8 +19,8 @@ internal sealed class AuditRunner(
     internal const int MaxHistories = 50_000;
 
     private const int MaxConcurrent = 16, MaxTries = 3;
-    private const int BurstLeaves = StorageChallengeBlockSelector.MaxLeaves,
-        BurstChallenges = AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves;
+    private const int BurstLeaves = ChallengeLeafSelector.MaxLeaves,
+        BurstChallenges = AuditTracker.ClearingLeaves / ChallengeLeafSelector.MaxLeaves;
     private const int ProofBytes = 17_200, BytesPerSecond = 50_000;
 
     private readonly AuditQueue _queue = new();
@@ -49,7 +49,7 @@ internal sealed class AuditRunner(
     /// <summary>Republishes the audit report at the next tick, because some nodes may have dropped it.</summary>
     public void Republish() => _republish |= Tracker.Copies.Count > 0 || _reportedMs != long.MinValue;
 
-    public V1.AuditReport? BuildReportIfDue(Timings timings, Instant now)
+    public V1.AuditReport? BuildReportIfDue(TimingProfile timings, Instant now)
     {
         if (now.MonotonicMs < GetReportDueMs(timings)) return null;
         (_unreportedMs, _reportedMs, _republish) = (null, now.MonotonicMs, false);
@@ -74,7 +74,7 @@ internal sealed class AuditRunner(
         while (_open.Count < MaxConcurrent && _queue.NextDueMs <= now.MonotonicMs)
             StartChallenge(_queue.Dequeue(now.MonotonicMs), view, now);
         if (now.MonotonicMs < _saveDueMs) return;
-        foreach (var copy in _unsaved) outbox.Add(new CoreOutput.SaveAudits(copy, Tracker.Get(copy)));
+        foreach (var copy in _unsaved) outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, Tracker.Get(copy)));
         _unsaved.Clear();
         _saveDueMs = long.MaxValue;
     }
@@ -98,7 +98,7 @@ internal sealed class AuditRunner(
                     Add(audit with
                     {
                         Challenges = audit.Challenges - 1,
-                        Leaves = StorageChallengeBlockSelector.MaxLeaves,
+                        Leaves = ChallengeLeafSelector.MaxLeaves,
                         DueMs = now.MonotonicMs + GetGapMs(timings),
                     });
                 break;
@@ -135,11 +135,11 @@ internal sealed class AuditRunner(
     /// Saves a result at once if it involves a failure or a denial. Others are saved in batches, since losing one only
     /// causes another audit.
     /// </summary>
-    private void Save(ReplicaKey copy, ReplicaAuditHistory before, Timings timings, Instant now)
+    private void Save(ReplicaKey copy, ReplicaAuditHistory before, TimingProfile timings, Instant now)
     {
         var after = Tracker.Get(copy);
         if (!before.HasCredit || !after.HasCredit || before.DeniedMs != after.DeniedMs)
-            outbox.Add(new CoreOutput.SaveAudits(copy, after));
+            outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, after));
         else if (_unsaved.Add(copy)) _saveDueMs = Math.Min(_saveDueMs, now.MonotonicMs + timings.AuditMs / 288);
     }
 
@@ -160,10 +160,11 @@ internal sealed class AuditRunner(
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _open.Add(copy, (nonce, audit));
         // Older daemons drop challenges beyond one per two seconds, which shows as a timeout.
-        var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder) ? AuditWindows.GetTurnGapMs(timings) : GetGapMs(timings);
+        var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder)
+            ? AuditTimeWindows.GetTurnGapMs(timings) : GetGapMs(timings);
         _queue.OnChallengeStarted(copy.Holder, now.MonotonicMs + gapMs);
         Issued = (Issued.Challenges + 1, Issued.Leaves + audit.Leaves);
-        outbox.Add(new CoreOutput.RequestAudit(copy, nonce, audit.Leaves,
+        outbox.Add(new CoreOutput.AuditChallengeRequest(copy, nonce, audit.Leaves,
             timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
@@ -171,9 +172,9 @@ internal sealed class AuditRunner(
     private bool HasPassed(ReplicaKey copy, SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
-        var since = AuditTurnPlanner.GetSufficientPassMs(copy.Holder, now.UnixMs, timings);
+        var since = RoutineAuditPlanner.GetSufficientPassMs(copy.Holder, now.UnixMs, timings);
         return Tracker.Get(copy).PassedMs >= since
-            || _scanner!.GetAuditors(copy, AuditTurnPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
+            || _scanner!.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
                 auditor => auditor != self && FindReport(auditor) is { } report
                     && AuditReportCodec.GetPassedMs(report, copy, timings) >= since);
     }
@@ -196,10 +197,10 @@ internal sealed class AuditRunner(
                             copy, AuditCause.Failure, dueMs += GetGapMs(timings), BurstLeaves, BurstChallenges));
     }
 
-    private void CorrectFutureTimes(Timings timings, Instant now)
+    private void CorrectFutureTimes(TimingProfile timings, Instant now)
     {
         foreach (var copy in Tracker.CorrectFutureTimes(now.UnixMs, timings))
-            outbox.Add(new CoreOutput.SaveAudits(copy, Tracker.Get(copy)));
+            outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, Tracker.Get(copy)));
     }
 
     /// <summary>
@@ -218,7 +219,7 @@ internal sealed class AuditRunner(
         {
             _unsaved.Remove(copy);
             Tracker.Forget(copy);
-            outbox.Add(new CoreOutput.SaveAudits(copy, null));
+            outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, null));
         }
         foreach (var (holder, at) in _suspectMs.ToList())
             if (now.MonotonicMs - at >= timings.AuditMs)
@@ -232,15 +233,15 @@ internal sealed class AuditRunner(
     private static long GetStartMs(SwarmView view, NodeId holder) =>
         view.Nodes.TryGetValue(holder, out var node) ? node.StartedMs : 0;
 
-    private static long GetGapMs(Timings timings) => Math.Max(1, timings.PlanMs / 24);
+    private static long GetGapMs(TimingProfile timings) => Math.Max(1, timings.PlanMs / 24);
 
-    private static long GetRetryDelayMs(Timings timings) => timings.AuditMs / 12;
+    private static long GetRetryDelayMs(TimingProfile timings) => timings.AuditMs / 12;
 
     /// <summary>
     /// Returns when (monotonic) the next audit report is due: soon after the first unreported passed audit, but at most
     /// four times per audit period. Pending routine audits delay it, so that one report covers an audit window.
     /// </summary>
-    public long GetReportDueMs(Timings timings) => _republish ? long.MinValue
+    public long GetReportDueMs(TimingProfile timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue
         : Math.Max(
             since + timings.AuditMs / (_queue.HasTurns ? 6 : 60),

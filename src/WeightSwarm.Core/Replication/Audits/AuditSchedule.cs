@@ -13,8 +13,8 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// audit period on the wall clock; epochs start at six different offsets. A replica's auditors for an epoch are chosen
 /// by rendezvous hashing of ("aud", model slice, audited node, epoch). Of the sixteen lowest-scoring nodes, the first
 /// three are taken that share no failure domain with each other or the audited node. New, untrusted nodes are excluded,
-/// or anyone could create keys to audit their own replicas. <see cref="AuditTurnPlanner"/> decides when they take their
-/// turns. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
+/// or anyone could create keys to audit their own replicas. <see cref="RoutineAuditPlanner"/> decides when they take
+/// their turns. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 internal sealed class AuditSchedule
 {
@@ -30,11 +30,11 @@ internal sealed class AuditSchedule
 
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
-    public static long GetEpoch(ReplicaKey copy, long unixMs, Timings timings) =>
+    public static long GetEpoch(ReplicaKey copy, long unixMs, TimingProfile timings) =>
         (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;
 
     /// <summary>Returns the start of a replica's audit period (epoch), in Unix milliseconds.</summary>
-    public static long GetStartMs(ReplicaKey copy, long epoch, Timings timings) =>
+    public static long GetStartMs(ReplicaKey copy, long epoch, TimingProfile timings) =>
         epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
     /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that differs between replicas.</summary>
@@ -128,6 +128,6 @@ internal sealed class AuditSchedule
         SplitMix64.Mix(RendezvousHashing.ComputeOrderDigest(_salt, copy.Model) + (ulong)copy.Slice),
         RendezvousHashing.ComputeNodeDigest(copy.Holder));
 
-    private static long GetOffsetMs(ulong hash, Timings timings) =>
+    private static long GetOffsetMs(ulong hash, TimingProfile timings) =>
         (long)(hash % EpochOffsets) * timings.AuditMs / EpochOffsets;
 }

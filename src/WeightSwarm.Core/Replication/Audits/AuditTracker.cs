@@ -66,7 +66,7 @@ public sealed class AuditTracker
     /// passed audit becomes stale, since its age is unknown. A failure stays in force and is retried as if it had
     /// happened now.
     /// </summary>
-    internal List<ReplicaKey> CorrectFutureTimes(long unixMs, Timings timings)
+    internal List<ReplicaKey> CorrectFutureTimes(long unixMs, TimingProfile timings)
     {
         var horizon = unixMs + timings.ClockSkewMs;
         var changed = _copies.Where(copy => copy.Value.PassedMs > horizon || copy.Value.FailedMs > horizon
@@ -91,8 +91,8 @@ public sealed class AuditTracker
 
     /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
     public AuditVerdict RecordOutcome(
-        ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context, Timings timings,
-        string fault = "")
+        ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context,
+        TimingProfile timings, string fault = "")
     {
         var (audits, verdict) = outcome switch
         {
@@ -132,7 +132,7 @@ public sealed class AuditTracker
             }, AuditVerdict.Failed);
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyDenial(
-        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, Timings timings)
+        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, TimingProfile timings)
     {
         if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
         if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);

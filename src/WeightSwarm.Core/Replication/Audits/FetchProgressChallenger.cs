@@ -59,7 +59,7 @@ internal sealed class FetchProgressChallenger(
         : _checks.Select(GetDueMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>Issues the challenges that are due, starting with the least recently challenged nodes.</summary>
-    public void Update(Timings timings, Instant now)
+    public void Update(TimingProfile timings, Instant now)
     {
         if (_checks.IsEmpty || NextDueMs > now.MonotonicMs) return;
         foreach (var check in _checks.OrderBy(d => _claimants.GetValueOrDefault(d.Claim.Holder).AskedMs)
@@ -68,7 +68,7 @@ internal sealed class FetchProgressChallenger(
                 Challenge(check, timings, now);
     }
 
-    public void OnChallengeEnded(CoreInput.ProgressEnded ended, Timings timings, Instant now)
+    public void OnChallengeEnded(CoreInput.FetchProgressChallengeEnded ended, TimingProfile timings, Instant now)
     {
         if (!_open.TryGetValue(ended.Claim, out var open) || open.Nonce != ended.Nonce) return;
         _open.Remove(ended.Claim);
@@ -91,7 +91,7 @@ internal sealed class FetchProgressChallenger(
     /// Schedules a retry with exponential backoff, starting at one minute. A node may deny having the data once,
     /// because it may have cancelled its fetch during the challenge.
     /// </summary>
-    private void OnUnproven(CoreInput.ProgressEnded ended, Timings timings, Instant now)
+    private void OnUnproven(CoreInput.FetchProgressChallengeEnded ended, TimingProfile timings, Instant now)
     {
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
         if (ended.Outcome == StorageChallengeOutcome.NotHeld) denials++;
@@ -112,7 +112,7 @@ internal sealed class FetchProgressChallenger(
         return Math.Max(attempt.AcceptedAtMs + check.TtlMs / 2, _next.GetValueOrDefault(claim).NotBeforeMs);
     }
 
-    private void Challenge(FetchProgressCheck check, Timings timings, Instant now)
+    private void Challenge(FetchProgressCheck check, TimingProfile timings, Instant now)
     {
         var claim = check.Claim;
         var attempt = views.FindAttempt(claim)!.Value;
@@ -123,7 +123,7 @@ internal sealed class FetchProgressChallenger(
         var claimant = _claimants.GetValueOrDefault(claim.Holder);
         _claimants[claim.Holder] = claimant with { AskedMs = now.MonotonicMs, Open = claimant.Open + 1 };
         Count = (Count.Challenges + 1, Count.Shown);
-        outbox.Add(new CoreOutput.RequestProgressProof(
+        outbox.Add(new CoreOutput.FetchProgressChallengeRequest(
             claim, nonce, attempt.Unproven, timings.AuditTimeoutMs + 1000L * ProofBytes / BytesPerSecond));
     }
 }

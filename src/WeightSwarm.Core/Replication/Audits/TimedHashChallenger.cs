@@ -10,9 +10,10 @@ namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
 /// Runs this node's timed challenges. Each node that stores a model slice challenges every other such node once per
-/// <see cref="Timings.TimedChallengeMs"/>, in an audit window derived from the two nodes and the slice. Challenges run
-/// one at a time and only while both nodes are online; a missed one waits for the next period. A late answer counts
-/// only if an immediate second challenge is late too, because the first may have waited for a disk to spin up.
+/// <see cref="TimingProfile.TimedChallengeMs"/>, in an audit window derived from the two nodes and the slice.
+/// Challenges run one at a time and only while both nodes are online; a missed one waits for the next period. A late
+/// answer counts only if an immediate second challenge is late too, because the first may have waited for a disk to
+/// spin up.
 /// </summary>
 internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
 {
@@ -24,7 +25,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     private long _scannedUnixMs = long.MinValue, _nextScanMs = long.MaxValue;
     private bool _started;
 
-    public TimedStorageChallengeTracker Tracker { get; } = new();
+    public TimedChallengeTracker Tracker { get; } = new();
 
     /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
@@ -43,7 +44,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>Handles the end of a challenge. Returns whether the hashes differed, which requires an audit.</summary>
-    public bool OnChallengeEnded(CoreInput.TimedEnded ended)
+    public bool OnChallengeEnded(CoreInput.TimedChallengeEnded ended)
     {
         if (_open is not { } open || (open.Copy, open.Nonce) != (ended.Copy, ended.Nonce)) return false;
         _open = null;
@@ -56,12 +57,12 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         return ended.Outcome == TimedHashOutcome.Different;
     }
 
-    private Nonce Challenge(ReplicaKey copy, Timings timings, Instant now)
+    private Nonce Challenge(ReplicaKey copy, TimingProfile timings, Instant now)
     {
         // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         outbox.Add(
-            new CoreOutput.RequestTimedHash(copy, nonce, TimedChallengeSpanSelector.MaxSpans, timings.AuditTimeoutMs));
+            new CoreOutput.TimedChallengeRequest(copy, nonce, TimedHashRangeSelector.MaxSpans, timings.AuditTimeoutMs));
         return nonce;
     }
 
@@ -83,11 +84,12 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     private void ScanModel(
-        ModelReplicationSnapshot model, ModelSlicesOnNode own, long from, long until, Timings timings, Instant now)
+        ModelReplicationSnapshot model, ModelSlicesOnNode own, long from, long until, TimingProfile timings,
+        Instant now)
     {
         foreach (var slice in own.Verified.Slices)
         {
-            if (model.Entry.SliceLeaves[slice] < TimedChallengeSpanSelector.MinLeaves || own.Away.Contains(slice))
+            if (model.Entry.SliceLeaves[slice] < TimedHashRangeSelector.MinLeaves || own.Away.Contains(slice))
                 continue;
             foreach (var holder in model.Holders)
             {
@@ -103,7 +105,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     /// Returns the first time at or after <paramref name="from"/> at which this node should challenge a replica, in
     /// Unix milliseconds.
     /// </summary>
-    private long GetChallengeTimeMs(ReplicaKey copy, long from, Timings timings)
+    private long GetChallengeTimeMs(ReplicaKey copy, long from, TimingProfile timings)
     {
         var hash = SplitMix64.Mix(
             RendezvousHashing.Draw(RendezvousHashing.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
@@ -117,10 +119,10 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     /// Moves a time into the last audit window that opened before it. The first sixth of the window is left out, so
     /// that audits have usually woken the prover's disk and its answer is not late.
     /// </summary>
-    private static long MoveIntoWindow(long ms, Timings timings)
+    private static long MoveIntoWindow(long ms, TimingProfile timings)
     {
-        var startMs = AuditWindows.GetStartMs(AuditWindows.GetWindow(ms, timings), timings);
-        var lengthMs = AuditWindows.GetLengthMs(0, timings);
+        var startMs = AuditTimeWindows.GetStartMs(AuditTimeWindows.GetWindow(ms, timings), timings);
+        var lengthMs = AuditTimeWindows.GetLengthMs(0, timings);
         return startMs + lengthMs / 6 + (ms - startMs) % (lengthMs - lengthMs / 6);
     }
 

@@ -14,7 +14,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// <summary>Lists the models in donated space with an under-replicated slice that no node can accept.</summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
     {
-        var reader = new ReplicaDeletionInputsReader(view, view.Self, now);
+        var reader = new DeletionSafetyFactsReader(view, view.Self, now);
         var placement = new UnplaceableSliceFinder(view, now);
         List<DrainObstacle> obstacles = [];
         foreach (var model in view.Watched)
@@ -38,7 +38,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {
-        var reader = new ReplicaDeletionInputsReader(view, view.Self, now);
+        var reader = new DeletionSafetyFactsReader(view, view.Self, now);
         return view.Watched.SelectMany(model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
                 .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
             .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();
@@ -48,6 +48,6 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
         model.Holders.Any(holder => holder.Node == claim.Node && holder.Verified.Contains(claim.Slice));
 
     // How many new nodes count depends on the target, so each one has to be tried.
-    private static int GetReachableTarget(ReplicaDeletionInputs facts) => Enumerable.Range(0, facts.Target)
+    private static int GetReachableTarget(DeletionSafetyFacts facts) => Enumerable.Range(0, facts.Target)
         .Last(target => ReplicaDeletionProcedure.CountSeen(facts with { Target = target }) >= target);
 }

@@ -18,7 +18,7 @@ internal sealed class FetchThroughputMeter
     private long _busyMs, _idleMs, _atMs;
 
     /// <summary>Accounts for the time since the last call. Call it before a fetch starts, advances or ends.</summary>
-    public void Advance(bool wasFetching, Timings timings, Instant now)
+    public void Advance(bool wasFetching, TimingProfile timings, Instant now)
     {
         var elapsedMs = now.MonotonicMs - _atMs;
         _atMs = now.MonotonicMs;
@@ -36,7 +36,7 @@ internal sealed class FetchThroughputMeter
         (_bytes, _slices) = (_bytes + bytes, _slices + (isComplete ? 1 : 0));
 
     /// <summary>Returns what this node fetches in one planning interval at the measured rate.</summary>
-    public FetchThroughput Get(Timings timings)
+    public FetchThroughput Get(TimingProfile timings)
     {
         var intervals = Math.Max((double)_busyMs / timings.PlanMs, 1.0 / MaxExtrapolation);
         return new FetchThroughput((long)(_bytes / intervals), (int)(_slices / intervals));

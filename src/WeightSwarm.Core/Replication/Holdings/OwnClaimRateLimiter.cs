@@ -12,15 +12,16 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed class OwnClaimRateLimiter
 {
     private TokenBucket _claims;
-    private (Timings? Timings, TokenBucketRate Rate) _limit;
+    private (TimingProfile? Timings, TokenBucketRate Rate) _limit;
 
-    public void OnPublished(Timings timings, Instant now) => _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
+    public void OnPublished(TimingProfile timings, Instant now) =>
+        _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
 
     /// <summary>Whether the rate limit allows the most fetch announcements that one planner pass can make.</summary>
-    public bool AllowsBatch(Timings timings, Instant now) =>
+    public bool AllowsBatch(TimingProfile timings, Instant now) =>
         _claims.Has(GetRate(timings), FetchAnnouncementBudget.MaxClaims, now.MonotonicMs);
 
-    private TokenBucketRate GetRate(Timings timings)
+    private TokenBucketRate GetRate(TimingProfile timings)
     {
         if (ReferenceEquals(_limit.Timings, timings)) return _limit.Rate;
         var peers = GossipRateLimits.Create(timings).WideKind;

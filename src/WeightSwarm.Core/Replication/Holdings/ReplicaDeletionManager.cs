@@ -43,7 +43,7 @@ internal sealed class ReplicaDeletionManager(
     private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
     private readonly SliceDeletionSelector _selector =
-        new(self, replication, new RoomMaker(self, outbox, replication, secret, random), random);
+        new(self, replication, new SpaceRebalancer(self, outbox, replication, secret, random), random);
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
@@ -66,7 +66,7 @@ internal sealed class ReplicaDeletionManager(
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
-        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        var reader = new DeletionSafetyFactsReader(view, self, now);
         return [.. _releases.Values.Select(release =>
         {
             var facts = ReadFacts(reader, release);
@@ -109,7 +109,7 @@ internal sealed class ReplicaDeletionManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
-        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        var reader = new DeletionSafetyFactsReader(view, self, now);
         var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
             .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
@@ -125,7 +125,7 @@ internal sealed class ReplicaDeletionManager(
     /// asked for the proof, while the proofs are fresh.
     /// </summary>
     public void OnProofReceived(
-        CoreInput.ProofEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
+        CoreInput.PossessionChallengeEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
     {
         var key = (proof.Model, proof.Slice);
         if (view is null) return;
@@ -135,7 +135,7 @@ internal sealed class ReplicaDeletionManager(
             return;
         var received = ReplicaDeletionProcedure.RecordProof(release, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var facts = ReadFacts(new ReplicaDeletionInputsReader(view, self, now), received);
+        var facts = ReadFacts(new DeletionSafetyFactsReader(view, self, now), received);
         Advance(received, CompleteFacts(received, facts, conditions, now), view.Policy.Timings, CreateRule(view), now);
     }
 
@@ -144,7 +144,7 @@ internal sealed class ReplicaDeletionManager(
 
     private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
-    private ReplicaDeletionInputs? ReadFacts(ReplicaDeletionInputsReader reader, ReplicaDeletionAttempt release) =>
+    private DeletionSafetyFacts? ReadFacts(DeletionSafetyFactsReader reader, ReplicaDeletionAttempt release) =>
         reader.Read(release.Model, release.Slice) is { } facts
             ? facts with { CopiesToLeave = _selector.Find(release.Model, release.Slice)?.CopiesToLeave } : null;
 
@@ -152,11 +152,11 @@ internal sealed class ReplicaDeletionManager(
     /// Adds this node's own state to the facts that decide whether a model slice may be deleted. If the model is
     /// unknown, no node can prove that it stores the slice, so the slice is deleted only when a deadline passes.
     /// </summary>
-    private ReplicaDeletionInputs CompleteFacts(
-        ReplicaDeletionAttempt release, ReplicaDeletionInputs? facts, ReplicaDeletionConditions conditions, Instant now)
+    private DeletionSafetyFacts CompleteFacts(
+        ReplicaDeletionAttempt release, DeletionSafetyFacts? facts, ReplicaDeletionConditions conditions, Instant now)
     {
         var candidate = _selector.Find(release.Model, release.Slice);
-        var known = facts ?? new ReplicaDeletionInputs { Target = 1, Holders = [] };
+        var known = facts ?? new DeletionSafetyFacts { Target = 1, Holders = [] };
         return known with
         {
             // A pin takes effect at once, not at the next planner pass.
@@ -173,7 +173,7 @@ internal sealed class ReplicaDeletionManager(
     }
 
     private void Advance(
-        ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Timings timings, ReplicaDeletionProcedure rule,
+        ReplicaDeletionAttempt release, DeletionSafetyFacts facts, TimingProfile timings, ReplicaDeletionProcedure rule,
         Instant now)
     {
         var key = (release.Model, release.Slice);
@@ -208,10 +208,10 @@ internal sealed class ReplicaDeletionManager(
         if (release.Reason == SliceDeletionReason.Trim) _pendingTrims += by;
     }
 
-    private void SendChallenges(ReplicaDeletionAttempt release, Timings timings)
+    private void SendChallenges(ReplicaDeletionAttempt release, TimingProfile timings)
     {
         foreach (var holder in release.Challenged)
-            outbox.Add(new CoreOutput.RequestProof(
+            outbox.Add(new CoreOutput.PossessionChallengeRequest(
                 holder, release.Model, release.Slice, DeriveNonce(release, holder), timings.ProofValidityMs));
     }
 
@@ -220,16 +220,17 @@ internal sealed class ReplicaDeletionManager(
     /// of the planned deletion is left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(
-        ReplicaDeletionAttempt release, int copiesLeft, bool unproven, Timings timings, Instant now)
+        ReplicaDeletionAttempt release, int copiesLeft, bool unproven, TimingProfile timings, Instant now)
     {
         AdjustPendingCounts(release, -1);
         _releases.Remove((release.Model, release.Slice));
         if (release.Reason == SliceDeletionReason.MakeRoom) _selector.Room.OnReleased();
         replication.ReleaseSlice(release.Model, release.Slice, timings, now);
-        outbox.Add(new CoreOutput.MoveToTrash(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
+        outbox.Add(
+            new CoreOutput.TrashSliceRequest(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
     }
 
-    private void PublishIntent(ReplicaDeletionAttempt release, Timings timings, V1.ReleaseIntent body)
+    private void PublishIntent(ReplicaDeletionAttempt release, TimingProfile timings, V1.ReleaseIntent body)
     {
         body.TicketMs = (ulong)release.Ticket.IssuedMs;
         body.Reason = SliceDeletionSelector.FormatReason(release.Reason);
@@ -240,7 +241,7 @@ internal sealed class ReplicaDeletionManager(
             timings.IntentTtlMs);
     }
 
-    private void PublishWithdrawals(Timings timings)
+    private void PublishWithdrawals(TimingProfile timings)
     {
         foreach (var (model, slice) in _staleIntents)
             if (GetTicketMs(model, slice) == 0)

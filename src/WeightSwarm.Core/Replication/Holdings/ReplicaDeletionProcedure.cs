@@ -31,7 +31,7 @@ internal sealed record ReplicaDeletionStep(ReplicaDeletionAttempt Release, Repli
 /// store the same model slice. It is the only way in which this node gives up verified data. Deterministic for the same
 /// inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
 /// </summary>
-internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, SplitMix64 random)
+internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timings, SplitMix64 random)
 {
     /// <summary>
     /// Number of replicas above the target that remain after surplus ones are deleted, so that the next node to go
@@ -42,7 +42,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
     /// <summary>Maximum number of nodes asked to prove their replica per deletion attempt.</summary>
     public const int MaxChallenged = 64;
 
-    public ReplicaDeletionStep Advance(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Instant now)
+    public ReplicaDeletionStep Advance(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
         if (!facts.Wanted)
             return release.IsPending
@@ -103,24 +103,24 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
     }
 
     /// <summary>Counts other nodes' replicas in distinct failure domains, as known from gossip.</summary>
-    public static int CountSeen(ReplicaDeletionInputs facts) =>
+    public static int CountSeen(DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
 
     /// <summary>
     /// Counts replicas in distinct failure domains on nodes that could prove they store them and do not intend to
     /// delete them.
     /// </summary>
-    public static int CountAvailable(ReplicaDeletionInputs facts) =>
+    public static int CountAvailable(DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
     /// <summary>Counts the replicas in distinct failure domains that were proven to exist in this attempt.</summary>
-    public static int CountProven(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts) =>
+    public static int CountProven(ReplicaDeletionAttempt release, DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&
         release.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven),
         facts.Target);
 
-    private ReplicaDeletionStep Wait(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Instant now)
+    private ReplicaDeletionStep Wait(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
         var (visible, needed) = (CountAvailable(facts), facts.GetRequiredReplicas(release.Reason));
         if (visible < needed)
@@ -144,7 +144,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
         return new ReplicaDeletionStep(Exclude(announced, facts), ReplicaDeletionAction.Announce);
     }
 
-    private ReplicaDeletionStep AdvancePending(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Instant now)
+    private ReplicaDeletionStep AdvancePending(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
         if (facts.BlockedReason is { } why) return Withdraw(release, now, why);
         if (facts.MonitorsUnreachable)
@@ -175,7 +175,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
     }
 
     private ReplicaDeletionStep StartChallenges(
-        ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Instant now)
+        ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
         var asked = facts.Holders.Where(h => h.Counts && !release.Excluded.Contains(h.Node)).Take(MaxChallenged);
         var collecting = release with
@@ -189,7 +189,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
             ? Decide(collecting, facts, now) : new ReplicaDeletionStep(collecting, ReplicaDeletionAction.Challenge);
     }
 
-    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Instant now)
+    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
         var (proven, needed) = (CountProven(release, facts), facts.GetRequiredReplicas(release.Reason));
         // If processing was delayed past the deadline, the proofs are too old to use.
@@ -203,7 +203,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
         return Withdraw(release, now, $"only {proven} of {needed} copies elsewhere could be proven");
     }
 
-    private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts)
+    private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt release, DeletionSafetyFacts facts)
     {
         var excluded = release.Excluded;
         foreach (var intent in facts.Intents)
@@ -226,7 +226,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
         new(release.StatusText == why ? release : release with { StatusText = why }, ReplicaDeletionAction.None);
 
     // Until this node has a ticket, every known intent precedes it.
-    private static bool HasIntent(ReplicaDeletionInputs facts, NodeId node)
+    private static bool HasIntent(DeletionSafetyFacts facts, NodeId node)
     {
         foreach (var intent in facts.Intents)
             if (intent.Ticket.Node == node)

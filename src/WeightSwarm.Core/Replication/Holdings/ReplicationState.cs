@@ -17,8 +17,8 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
-    private readonly SortedDictionary<Hash256, Held> _held = [];
-    private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetching = [];
+    private readonly SortedDictionary<Hash256, HeldModelSlices> _held = [];
+    private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveSliceFetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly ReplicationPlanner _planner = new();
     private readonly FetchThroughputMeter _throughput = new();
@@ -30,7 +30,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _idleUntilMs = long.MinValue;
 
-    private sealed class Held
+    private sealed class HeldModelSlices
     {
         public SliceSet Slices { get; set; } = SliceSet.Empty;
         public SliceSet Releasing { get; set; } = SliceSet.Empty;
@@ -50,7 +50,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         public Hash256 PublishedId { get; set; }
     }
 
-    private sealed record Fetch(
+    private sealed record ActiveSliceFetch(
         ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
     {
         public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
@@ -58,7 +58,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
-    public Plan Plan { get; private set; } = Plan.Empty;
+    public ReplicationPlan Plan { get; private set; } = ReplicationPlan.Empty;
 
     /// <summary>Whether this node has become able to take on more fetches since the last planner pass.</summary>
     public bool HasNewCapacity { get; private set; }
@@ -81,7 +81,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
 
     /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
-    public ReaderCache Cache { get; } = new(outbox);
+    public ReadThroughCache Cache { get; } = new(outbox);
 
     /// <summary>The bytes of cached slices that can be evicted for the planner's fetches.</summary>
     public long SpareCacheBytes { get; set; }
@@ -178,7 +178,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// Publishes that this node no longer has a model slice, before its data moves to the trash. Called only when a
     /// replica is deliberately deleted.
     /// </summary>
-    public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
+    public void ReleaseSlice(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         var held = GetOrAddHeld(model);
         SetSlices(model, held, held.Slices.Without(slice));
@@ -191,7 +191,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// Sets the model slices whose volume is unavailable and publishes the change immediately. They still count as
     /// stored, like the replicas of an offline node.
     /// </summary>
-    public void SetUnavailableSlices(Hash256 model, SliceSet slices, Timings timings, Instant now)
+    public void SetUnavailableSlices(Hash256 model, SliceSet slices, TimingProfile timings, Instant now)
     {
         Cache.OnUnavailable(model, slices);
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
@@ -210,10 +210,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         var model = entry.ModelId;
         if (!Pinned.Contains(model) && !IsFetching(model, slice)
             && !HeldSlices.GetValueOrDefault(model, SliceSet.Empty).Contains(slice)) Cache.Mark(model, slice);
-        outbox.Add(new CoreOutput.StartFetch(model, slice));
+        outbox.Add(new CoreOutput.StartFetchRequest(model, slice));
     }
 
-    public void OnSliceVerified(Hash256 model, int slice, Timings timings, Instant now)
+    public void OnSliceVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         if (_fetching.TryGetValue((model, slice), out var fetch))
         {
@@ -228,7 +228,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>Immediately publishes that this node no longer has a lost model slice.</summary>
-    public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
+    public void OnSliceLost(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         Cache.OnUnavailable(model, SliceSet.Create([slice]));
         // Even an empty holding would reveal the id of a model that this node never offered.
@@ -242,7 +242,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>Announces that this node no longer stores a model, if it ever announced storing it.</summary>
-    public void DropModel(Hash256 model, Timings timings, Instant now)
+    public void DropModel(Hash256 model, TimingProfile timings, Instant now)
     {
         if (!_held.TryGetValue(model, out var held)
             || held is { Slices.IsEmpty: true, Trash.IsEmpty: true, Dirty: false, InPlace: false }) return;
@@ -251,7 +251,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         PublishHolding(model, GetOrAddHeld(model), timings, now);
     }
 
-    public void OnProgress(CoreInput.SliceProgress progress, Timings timings, Instant now)
+    public void OnProgress(CoreInput.SliceFetchProgressed progress, TimingProfile timings, Instant now)
     {
         _idleUntilMs = long.MinValue;
         if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
@@ -262,7 +262,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>Ends a failed fetch. The retry waits for a regular planner pass, to avoid a tight loop.</summary>
-    public void OnFetchFailed(Hash256 model, int slice, Timings timings, Instant now)
+    public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         AdvanceMeter(timings, now);
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
@@ -278,7 +278,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// Returns the monotonic time at which the next record must be published. While model slices from the last run are
     /// still being loaded, ignores records that must wait for that load.
     /// </summary>
-    public long GetNextDueMs(Timings timings, bool isRecovering, Instant now)
+    public long GetNextDueMs(TimingProfile timings, bool isRecovering, Instant now)
     {
         if (_staleClaims.Count > 0) return now.MonotonicMs;
         if (now.MonotonicMs < _idleUntilMs) return _idleUntilMs;
@@ -319,7 +319,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// Publishes changes to this node's fetch progress and its lists of stored model slices. Slices announced before
     /// the last restart are not retracted until startup loading has finished.
     /// </summary>
-    public void Update(Timings timings, bool isRecovering, Instant now)
+    public void Update(TimingProfile timings, bool isRecovering, Instant now)
     {
         foreach (var (model, slice) in _staleClaims)
             if (!_fetching.ContainsKey((model, slice)))
@@ -379,16 +379,17 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         return current;
     }
 
-    private void AdvanceMeter(Timings timings, Instant now) => _throughput.Advance(_fetching.Count > 0, timings, now);
+    private void AdvanceMeter(TimingProfile timings, Instant now) =>
+        _throughput.Advance(_fetching.Count > 0, timings, now);
 
-    private static bool IsDue(Held held, Timings timings, Instant now) =>
+    private static bool IsDue(HeldModelSlices held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     /// <summary>
     /// Whether to publish a fetch's progress: after every 10 %, or after any progress once half of the shortest
     /// lifetime of a fetch announcement has passed.
     /// </summary>
-    private static bool IsWorthPublishing(Fetch fetch, Timings timings, Instant now)
+    private static bool IsWorthPublishing(ActiveSliceFetch fetch, TimingProfile timings, Instant now)
     {
         var (grown, age) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
         return grown >= 10 && age >= timings.HoldingGapMs || grown > 0 && age >= timings.U0.ClaimTtlMs / 2;
@@ -422,24 +423,24 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         Origins = Origins,
     };
 
-    private void Start(ReplicationPlanStep step, Timings timings, Instant now)
+    private void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         var isCached = Cache.GetStored(step.Model).Contains(step.Slice);
         Promote(step.Model, [step.Slice]);
         if (isCached || IsFetching(step.Model, step.Slice)) return;
-        var fetch = new Fetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
+        var fetch = new ActiveSliceFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
         _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
-        outbox.Add(new CoreOutput.StartFetch(step.Model, step.Slice));
+        outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
     }
 
-    private void Cancel(ReplicationPlanStep step, Timings timings, Instant now)
+    private void Cancel(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         if (!_fetching.Remove((step.Model, step.Slice), out var fetch)) return;
         PublishClaim(fetch, cancelled: true, timings, now);
-        outbox.Add(new CoreOutput.StopFetch(step.Model, step.Slice));
+        outbox.Add(new CoreOutput.StopFetchRequest(step.Model, step.Slice));
     }
 
-    private Fetch PublishClaim(Fetch fetch, bool cancelled, Timings timings, Instant now)
+    private ActiveSliceFetch PublishClaim(ActiveSliceFetch fetch, bool cancelled, TimingProfile timings, Instant now)
     {
         var body = new V1.Claim
         {
@@ -458,11 +459,11 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
     }
 
-    private void WithdrawClaim(Hash256 model, int slice, Timings timings) => publisher.Publish(
+    private void WithdrawClaim(Hash256 model, int slice, TimingProfile timings) => publisher.Publish(
         RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(model, slice), new V1.Claim { Cancelled = true },
         Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
 
-    private void PublishHolding(Hash256 model, Held held, Timings timings, Instant now)
+    private void PublishHolding(Hash256 model, HeldModelSlices held, TimingProfile timings, Instant now)
     {
         held.Dirty = held.IsAwaitingRecovery = false;
         held.PublishedMs = now.MonotonicMs;
@@ -479,16 +480,16 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
     }
 
-    private void SetSlices(Hash256 model, Held held, SliceSet slices)
+    private void SetSlices(Hash256 model, HeldModelSlices held, SliceSet slices)
     {
         held.Slices = slices;
         HeldSlices = slices.IsEmpty ? HeldSlices.Remove(model) : HeldSlices.SetItem(model, slices);
     }
 
-    private Held GetOrAddHeld(Hash256 model)
+    private HeldModelSlices GetOrAddHeld(Hash256 model)
     {
         _idleUntilMs = long.MinValue;
-        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new Held();
+        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new HeldModelSlices();
         return held;
     }
 

@@ -28,7 +28,7 @@ internal sealed record SliceDeletionCandidate(
 /// disappeared at its download origin.
 /// </summary>
 internal sealed class SliceDeletionSelector(
-    NodeId self, ReplicationState replication, RoomMaker room, SplitMix64 random)
+    NodeId self, ReplicationState replication, SpaceRebalancer room, SplitMix64 random)
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
@@ -38,7 +38,7 @@ internal sealed class SliceDeletionSelector(
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || room.IsActive;
 
     /// <summary>Selects the slices to release in favour of a model with fewer replicas.</summary>
-    public RoomMaker Room => room;
+    public SpaceRebalancer Room => room;
 
     /// <summary>All model slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
@@ -68,7 +68,7 @@ internal sealed class SliceDeletionSelector(
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
     {
-        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        var reader = new DeletionSafetyFactsReader(view, self, now);
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
@@ -85,7 +85,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseForDemand(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        ReplicaDeletionInputsReader reader, Timings timings)
+        DeletionSafetyFactsReader reader, TimingProfile timings)
     {
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
@@ -115,7 +115,7 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
-    private long GetCachedBytes(FreeUpSpaceRequest demand, ReplicaDeletionInputsReader reader)
+    private long GetCachedBytes(FreeUpSpaceRequest demand, DeletionSafetyFactsReader reader)
     {
         var (cache, bytes) = (replication.Cache, 0L);
         foreach (var (model, slices) in demand.From)
@@ -128,7 +128,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseTrims(
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        ReplicaDeletionInputsReader reader, ReplicaDeletionConditions conditions, Instant now)
+        DeletionSafetyFactsReader reader, ReplicaDeletionConditions conditions, Instant now)
     {
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         var since = _policy == view.Policy ? _surplusSince : [];
@@ -157,7 +157,7 @@ internal sealed class SliceDeletionSelector(
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
         && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
 
-    private static string? CheckEntrySettled(ModelReplicationSnapshot model, Timings timings, Instant now)
+    private static string? CheckEntrySettled(ModelReplicationSnapshot model, TimingProfile timings, Instant now)
     {
         var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
         return now.UnixMs - model.ChangedMs < settle

@@ -23,7 +23,7 @@ internal sealed record OutageBreakerState(bool Open, string Reason);
 /// - a) * dt / (window + dt), the implicit form of the exponentially weighted mean, which is stable for every dt. It
 /// has 32 fractional bits. </para>
 /// </summary>
-internal sealed class OutageCircuitBreaker(Timings timings)
+internal sealed class OutageCircuitBreaker(TimingProfile timings)
 {
     /// <summary>Minimum number of missing nodes for the circuit breaker to treat an outage as a mass outage.</summary>
     public const int MinMissingNodes = 3;

@@ -21,8 +21,8 @@ internal sealed class PlannerPass
     private readonly FetchAnnouncementBudget _budget;
     private readonly FetchProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
-    private readonly CopyConsolidator _consolidator;
-    private readonly CommittedFetchScheduler _committed;
+    private readonly PartialCopyCompleter _consolidator;
+    private readonly PriorityFetchScheduler _committed;
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -31,7 +31,7 @@ internal sealed class PlannerPass
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
 
-    public PlannerPass(SwarmView view, LocalPlannerInput own, CopyConsolidator consolidator, Instant now)
+    public PlannerPass(SwarmView view, LocalPlannerInput own, PartialCopyCompleter consolidator, Instant now)
     {
         _view = view;
         _own = own;
@@ -39,7 +39,7 @@ internal sealed class PlannerPass
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
         _budget = new FetchAnnouncementBudget(view.Policy, own);
-        _committed = new CommittedFetchScheduler(own, _budget, view.Policy.Timings);
+        _committed = new PriorityFetchScheduler(own, _budget, view.Policy.Timings);
         _claimChecks = new FetchProgressCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
     }
@@ -48,7 +48,7 @@ internal sealed class PlannerPass
     /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated model slices that this
     /// node is still waiting to fetch.
     /// </summary>
-    public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
+    public ReplicationPlan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
@@ -61,13 +61,14 @@ internal sealed class PlannerPass
         if (_consolidator.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
         // OrderBy is stable, so the order within an urgency class is kept.
         var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
-        return new Plan(_view.Version, _view.Epoch, [.. steps])
+        return new ReplicationPlan(_view.Version, _view.Epoch, [.. steps])
         {
             ClaimChecks = [.. _claimChecks.Found],
             ConsolidationDueMs = _consolidator.DueMs,
             // Space that was freed now would go to the committed slices.
             Shortages = _committed.ReservedBytes > 0 || !_view.Policy.MakesRoom ? []
-                : [.. _deficits.Select(deficit => SpaceShortage.FromDeficit(deficit, _own)).OfType<SpaceShortage>()],
+                : [.. _deficits.Select(deficit => SliceAwaitingSpace.FromDeficit(deficit, _own))
+                    .OfType<SliceAwaitingSpace>()],
         };
     }
 
@@ -108,7 +109,7 @@ internal sealed class PlannerPass
         _candidates.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
         _partialCopies.Add(
-            new PartialCopy(model, slice, _candidates.OwnScore, ModelShare.GetBytes(model.Entry, missing)));
+            new PartialCopy(model, slice, _candidates.OwnScore, HeldModelPortion.GetBytes(model.Entry, missing)));
     }
 
     /// <summary>Whether the network view is reliable enough to check or yield to peers' announced fetches.</summary>

@@ -16,7 +16,7 @@ internal static class ReplicationPlanExpiry
     /// Returns the monotonic time until which the plan stays valid if the network view does not change; the current
     /// time if unknown.
     /// </summary>
-    public static long GetValidUntilMs(SwarmView view, Plan plan, Instant now)
+    public static long GetValidUntilMs(SwarmView view, ReplicationPlan plan, Instant now)
     {
         foreach (var step in plan.Steps)
             if (step.Action != ReplicationPlanAction.Keep)
@@ -40,7 +40,7 @@ internal static class ReplicationPlanExpiry
     /// recently seen. So that short delays do not cause many runs, runs are at least half a top-urgency delay step
     /// apart.
     /// </summary>
-    public static long GetNextPassMs(SwarmView view, Plan plan, Instant now)
+    public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {
         var timings = view.Policy.Timings;
         var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
@@ -76,7 +76,7 @@ internal static class ReplicationPlanExpiry
         return false;
     }
 
-    private static long GetNextPresenceChangeMs(long sinceMs, Timings timings, Instant now)
+    private static long GetNextPresenceChangeMs(long sinceMs, TimingProfile timings, Instant now)
     {
         var absent = now.MonotonicMs - sinceMs;
         var next = long.MaxValue;

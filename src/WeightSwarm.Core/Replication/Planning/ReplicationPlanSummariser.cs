@@ -19,7 +19,7 @@ public sealed record PlannedSliceRange(
 public static class ReplicationPlanSummariser
 {
     /// <summary>Joins consecutive model slices with the same action, urgency and reason.</summary>
-    public static ImmutableArray<PlannedSliceRange> Collapse(Plan plan)
+    public static ImmutableArray<PlannedSliceRange> Collapse(ReplicationPlan plan)
     {
         var steps = plan.Steps.Select((step, place) => (Step: step, Place: place))
             .OrderBy(s => s.Step.Model).ThenBy(s => s.Step.Slice).ToList();

@@ -18,12 +18,12 @@ namespace WeightSwarm.Core.Replication.Planning;
 internal sealed class ReplicationPlanner
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> _firstSeen = [];
-    private readonly CopyConsolidator _consolidator = new();
+    private readonly PartialCopyCompleter _consolidator = new();
 
     /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
 
     /// <summary>Runs one pass. <paramref name="now"/> must use the same clock as the view's offline times.</summary>
-    public Plan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
+    public ReplicationPlan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
         new PlannerPass(view, own, _consolidator, now).Run(ref _firstSeen);
 }

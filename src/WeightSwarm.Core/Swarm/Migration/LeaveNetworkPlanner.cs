@@ -20,7 +20,7 @@ public static class LeaveNetworkPlanner
     }
 
     /// <summary>Drafts retractions of this node's stored model slices, fetches, proposals and addresses.</summary>
-    public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
+    public static IEnumerable<UnsignedRecord> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];
         // Peers rate-limit proposals, so none is spent on a model that is already decided.
@@ -28,11 +28,11 @@ public static class LeaveNetworkPlanner
             .Select(p => p.Entry.ModelId).ToList();
         return core.Records.Where(record => record.Author == core.Self)
             .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodyCodec.GetModel(record)))
-            .Select(record => DraftRetraction(record, leaseMs)).OfType<RecordDraft>();
+            .Select(record => DraftRetraction(record, leaseMs)).OfType<UnsignedRecord>();
     }
 
     // An empty holding gets a full lease, so that a node which is offline now cannot bring the old one back.
-    private static RecordDraft? DraftRetraction(Record record, long leaseMs)
+    private static UnsignedRecord? DraftRetraction(Record record, long leaseMs)
     {
         var (kind, subject) = (record.Kind, record.Subject.ToArray());
         return kind switch

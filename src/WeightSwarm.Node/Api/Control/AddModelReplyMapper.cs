@@ -15,7 +15,8 @@ internal static class AddModelReplyMapper
     {
         var (result, view) = await inbox.QueryNetworkAsync(
             core => (Map(core, outcome, fetching, now), core.View), cancellation);
-        if (view is not null) result.SpaceNeededBytes = (ulong)SpaceShortfall.Compute(view, now, outcome.Entry.ModelId);
+        if (view is not null)
+            result.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now, outcome.Entry.ModelId);
         return result;
     }
 

@@ -47,7 +47,7 @@ internal sealed class BandwidthLimitHandler(
             kept = rules.RemoveAll(r => r.When == when);
             if (kept.Length == rules.Length)
                 throw new ControlException(
-                    ControlExit.NotFound, "no-such-rule",
+                    CommandExitCode.NotFound, "no-such-rule",
                     bandwidth.Configured.Rules.Any(r => r.When == when)
                         ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
                             "for these times; `weightswarm config show` shows where it is defined"

@@ -59,7 +59,7 @@ internal sealed class CatalogueSubmissionHandler(
     {
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
             throw new ControlException(
-                ControlExit.Refused, "withdrawn",
+                CommandExitCode.Refused, "withdrawn",
                 $"{withdrawn.Model} was withdrawn from this network; to bring it back, 'add' a folder with its files, "
                     + "which `weightswarm restore MODEL DIR` creates");
         var nowMs = clock.Now.UnixMs;

@@ -24,15 +24,15 @@ internal static class CommitProofMapper
     {
         if (found.IsRejected)
             throw new ControlException(
-                ControlExit.VerificationFailed, "proof-refused",
+                CommandExitCode.VerificationFailed, "proof-refused",
                 $"{entry.Model} could not be proven to be the original: {found.Problem}. The model itself is " +
                 "unchanged since it was catalogued");
         if (found.Problem.Length > 0)
             throw new ControlException(
-                ControlExit.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
+                CommandExitCode.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
             throw new ControlException(
-                ControlExit.NotFound, "no-proof",
+                CommandExitCode.NotFound, "no-proof",
                 $"no proof of {entry.Model}@{entry.Revision} was stored when it was added: its files match the " +
                 "catalogue, but there is no record of where they came from");
         var info = Map(found);

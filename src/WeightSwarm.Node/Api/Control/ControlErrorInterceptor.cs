@@ -60,9 +60,9 @@ internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interce
     {
         ControlException expected => expected,
         IOException when DiskErrorClassifier.IsNoSpace(e) =>
-            new ControlException(ControlExit.NoSpace, "no-space", $"{e.Message}; free some space"),
+            new ControlException(CommandExitCode.NoSpace, "no-space", $"{e.Message}; free some space"),
         IOException or UnauthorizedAccessException or TorrentEngineException =>
-            new ControlException(ControlExit.Failure, "failure", e.Message),
+            new ControlException(CommandExitCode.Failure, "failure", e.Message),
         _ => null,
     };
 
@@ -74,14 +74,14 @@ internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interce
             { "weightswarm-code", e.Code },
         });
 
-    private static StatusCode ToStatusCode(ControlExit exit) => exit switch
+    private static StatusCode ToStatusCode(CommandExitCode exit) => exit switch
     {
-        ControlExit.Usage => StatusCode.InvalidArgument,
-        ControlExit.NotFound => StatusCode.NotFound,
-        ControlExit.Refused => StatusCode.FailedPrecondition,
-        ControlExit.VerificationFailed => StatusCode.DataLoss,
-        ControlExit.Incomplete => StatusCode.DeadlineExceeded,
-        ControlExit.NoSpace => StatusCode.ResourceExhausted,
+        CommandExitCode.Usage => StatusCode.InvalidArgument,
+        CommandExitCode.NotFound => StatusCode.NotFound,
+        CommandExitCode.Refused => StatusCode.FailedPrecondition,
+        CommandExitCode.VerificationFailed => StatusCode.DataLoss,
+        CommandExitCode.Incomplete => StatusCode.DeadlineExceeded,
+        CommandExitCode.NoSpace => StatusCode.ResourceExhausted,
         _ => StatusCode.Unknown,
     };
 }

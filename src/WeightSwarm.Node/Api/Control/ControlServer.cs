@@ -19,7 +19,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service, S
     protected override void Listen(KestrelServerOptions kestrel)
     {
         state.RemoveStaleControlSocket();
-        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.ControlConnections;
+        kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.ControlConnections;
         kestrel.ListenUnixSocket(state.ControlSocketPath, endpoint => endpoint.Protocols = HttpProtocols.Http2);
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>The daemon's identity, start time and listening addresses.</summary>
 internal sealed class DaemonRuntimeInfo(
     DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, TorrentEngineHost engine,
-    LocalHttpPort web, ReachabilityTracker reach)
+    HttpServerPorts web, ReachabilityTracker reach)
 {
     /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;

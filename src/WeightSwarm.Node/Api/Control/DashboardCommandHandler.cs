@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>open</c> and <c>dashboard</c>, which give access to the daemon from a browser.</summary>
 internal sealed class DashboardCommandHandler(
     DaemonOptions options, DashboardAuthenticator pass, DashboardCredentials credentials, DashboardSessions sessions,
-    SignInThrottle throttle, RemoteAddressFinder addresses, LocalHttpPort port, SwarmCoreWorkQueue inbox)
+    SignInThrottle throttle, ExternalUrlFinder addresses, HttpServerPorts port, SwarmCoreWorkQueue inbox)
 {
     public Task<OpenWebReply> OpenAsync(OpenWebRequest request)
     {

@@ -43,7 +43,7 @@ internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRule
             {
                 Number = (uint)rule.Number,
                 Words = $"model {rule.Model[..12]}",
-                Reason = UnshareHandler.Reason,
+                Reason = StopSharingHandler.Reason,
             }));
             return reply;
         }, cancellation);

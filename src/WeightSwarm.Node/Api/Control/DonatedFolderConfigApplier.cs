@@ -106,7 +106,8 @@ internal sealed partial class DonatedFolderConfigApplier(
         try
         {
             if (isVariable && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
-                store.ConfiguredDonations.SaveVariable(path, new SeenDonationVariable(bytes, GetCommandedSize(path)));
+                store.ConfiguredDonations.SaveVariable(
+                    path, new EnvironmentDonationSize(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
@@ -137,8 +138,8 @@ internal sealed partial class DonatedFolderConfigApplier(
     private void Record(string path, long bytes, bool isVariable)
     {
         if (ledger.Find(path) is { } made)
-            store.ConfiguredDonations.Save(path, new ConfiguredDonatedFolder(made.Id, bytes));
-        if (isVariable) store.ConfiguredDonations.SaveVariable(path, new SeenDonationVariable(bytes, null));
+            store.ConfiguredDonations.Save(path, new ConfigFileDonation(made.Id, bytes));
+        if (isVariable) store.ConfiguredDonations.SaveVariable(path, new EnvironmentDonationSize(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]

@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class DonatedFolderReplyMapper
 {
-    public static DonationInfo Map(DonatedFolderStatus status, ReplicaTable replica, IEnumerable<CacheMarks> cache)
+    public static DonationInfo Map(
+        DonatedFolderStatus status, ReplicaTable replica, IEnumerable<CachedSliceRecency> cache)
     {
         var info = Map(status);
         var (held, heldBytes, trash, trashBytes) = replica.CountSlices(status.Donation.Id);
@@ -21,7 +22,7 @@ internal static class DonatedFolderReplyMapper
         return info;
     }
 
-    private static IEnumerable<long> ListCachedSizes(CacheMarks marks, Guid donation, ReplicaTable table) =>
+    private static IEnumerable<long> ListCachedSizes(CachedSliceRecency marks, Guid donation, ReplicaTable table) =>
         table.Models.GetValueOrDefault(marks.Model) is not { } replica ? [] : replica.Held.Slices
             .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
             .Select(replica.Entry.GetSliceBytes);
@@ -46,13 +47,13 @@ internal static class DonatedFolderReplyMapper
 
     public static ControlException ToError(DonateResult result) => result.Outcome switch
     {
-        DonateOutcome.NotFound => new ControlException(ControlExit.NotFound, "no-such-donation", result.Message),
-        DonateOutcome.BadPath => new ControlException(ControlExit.Usage, "bad-path", result.Message),
-        DonateOutcome.TooLargeForVolume => new ControlException(ControlExit.NoSpace, "too-large", result.Message),
-        DonateOutcome.SmallerThanContents => new ControlException(ControlExit.Refused, "too-small", result.Message),
-        DonateOutcome.NotOnVolume => new ControlException(ControlExit.Refused, "not-on-volume", result.Message),
+        DonateOutcome.NotFound => new ControlException(CommandExitCode.NotFound, "no-such-donation", result.Message),
+        DonateOutcome.BadPath => new ControlException(CommandExitCode.Usage, "bad-path", result.Message),
+        DonateOutcome.TooLargeForVolume => new ControlException(CommandExitCode.NoSpace, "too-large", result.Message),
+        DonateOutcome.SmallerThanContents => new ControlException(CommandExitCode.Refused, "too-small", result.Message),
+        DonateOutcome.NotOnVolume => new ControlException(CommandExitCode.Refused, "not-on-volume", result.Message),
         DonateOutcome.NotWritable or DonateOutcome.Away =>
-            new ControlException(ControlExit.Failure, "not-writable", result.Message),
-        _ => new ControlException(ControlExit.Refused, "refused", result.Message),
+            new ControlException(CommandExitCode.Failure, "not-writable", result.Message),
+        _ => new ControlException(CommandExitCode.Refused, "refused", result.Message),
     };
 }

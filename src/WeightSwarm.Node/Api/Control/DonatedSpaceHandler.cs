@@ -118,7 +118,8 @@ internal sealed class DonatedSpaceHandler(
             throw ControlException.NotWritable(notWritable);
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new ControlException(
-            ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: all free space on its volume is " +
+            CommandExitCode.NoSpace, "no-room",
+            $"nothing can be donated in {folder}: all free space on its volume is " +
             "reserved or already donated. Free some space there, or choose another disk");
     }
 
@@ -149,14 +150,14 @@ internal sealed class DonatedSpaceHandler(
         reply.Trash.AddRange(donations.Trash);
         var isFounder = network.IsFounder;
         reply.Advice.AddRange(
-            await inbox.QueryAsync(core => DrainAdvice.Build(core?.View, isFounder, clock.Now), cancellation));
+            await inbox.QueryAsync(core => StuckDrainAdvice.Build(core?.View, isFounder, clock.Now), cancellation));
         return reply;
     }
 
     private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)
     {
         var trashMs = await inbox.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? Timings.Real).TrashMs, cancellation);
+            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real).TrashMs, cancellation);
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))

@@ -62,7 +62,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
         var more = unread == 0
             ? "" : $"the file lists of {unread} {(unread == 1 ? "model" : "models")} are currently unavailable; ";
         return new ControlException(
-            ControlExit.NotFound, "not-found",
+            CommandExitCode.NotFound, "not-found",
             $"no node in this network has {what}, as far as this node knows; {more}"
                 + NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(request.Text, entries))
                 + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`");

@@ -19,7 +19,7 @@ internal static class LastReplicaStatusReporter
         foreach (var model in view.Watched)
         {
             if (!held.TryGetValue(model.Entry.ModelId, out var slices) || slices.IsEmpty) continue;
-            var minReplicas = SliceRun.Split(model, view).Where(run => run.Overlaps(slices))
+            var minReplicas = UniformSliceRange.Split(model, view).Where(run => run.Overlaps(slices))
                 .Min(run => (int?)counter.Count(model, run.First).Durable);
             if (minReplicas <= 1) reply.ModelsOnlyHere++;
             if (minReplicas <= 2) reply.ModelsLastCopies++;

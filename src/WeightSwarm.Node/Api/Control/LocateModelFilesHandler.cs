@@ -22,7 +22,7 @@ internal sealed class LocateModelFilesHandler(
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         var (entry, globs) =
-            await new ModelSelectionLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
+            await new ModelFileLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
         var reply = new LocateReply
         {
             Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, replica), cancellation),
@@ -34,7 +34,7 @@ internal sealed class LocateModelFilesHandler(
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
-            ControlExit.Incomplete, "not-here",
+            CommandExitCode.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
         var holders = await inbox.QueryAsync(
@@ -57,7 +57,8 @@ internal sealed class LocateModelFilesHandler(
             }));
         reply.OllamaSetups.AddRange(content.Manifest.Files
             .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
-            .Select(file => OllamaSetupStore.FindForOwner(state, entry.Model, file.Sha256)).OfType<OllamaSetupInfo>());
+            .Select(file => SavedOllamaSettings.FindForOwner(state, entry.Model, file.Sha256))
+            .OfType<OllamaSetupInfo>());
         return reply;
     }
 

@@ -69,7 +69,7 @@ internal sealed class ModelCommandHandler(
 
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
-        var (entry, _) = await new ModelSelectionLookup(inbox, store, contents)
+        var (entry, _) = await new ModelFileLookup(inbox, store, contents)
             .FindAsync(request.Model, [], cancellation);
         var (model, holders, report) = await inbox.QueryAsync(
             core => (
@@ -84,7 +84,7 @@ internal sealed class ModelCommandHandler(
         reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
-                ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
+                ? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem)
                 : reply;
         reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
         var hints = await links.GetHintsAsync(content, cancellation);

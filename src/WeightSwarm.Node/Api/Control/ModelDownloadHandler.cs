@@ -154,11 +154,12 @@ internal sealed class ModelDownloadHandler(
         var source = request.FromHub;
         // A clone URL may contain a token. It is never used, and must not reach a stored job.
         return new HuggingFaceAddRequest(
-            UrlPasswords.Mask(source.Model), request.Revision, source.Hub, source.Endpoint, source.Files,
+            UrlPasswordRedactor.Mask(source.Model), request.Revision, source.Hub, source.Endpoint, source.Files,
             request.Licence, (int)request.Copies, request.Force, source.Token)
         {
             Proxy = source.Proxy is { } proxy
-                ? new ProxyVariables(proxy.Https, proxy.Http, proxy.NoProxy) : ProxyVariables.None,
+                ? new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy)
+                : ProxyEnvironmentVariables.None,
         };
     }
 }

@@ -45,7 +45,7 @@ internal sealed class ModelHealthHandler(
         var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, name);
         var state = await inbox.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
         return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
-            ControlExit.NotFound, "no-such-model",
+            CommandExitCode.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
                 + $"tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has of " +
                 $"it");
@@ -71,14 +71,14 @@ internal sealed class ModelHealthHandler(
         var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
         var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, now.UnixMs));
         var requested = only is null ? view : view with { Models = view.Find(only.Value) is { } one ? [one] : [] };
-        var isEstimated = view.Policy.Timings == Timings.Real;
+        var isEstimated = view.Policy.Timings == TimingProfile.Real;
         var reply = new HealthReply
         {
             Basis = Basis,
             Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
             WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
             CutOff = !reach.Connectivity.HasPeers && view.Nodes.Keys.Any(node => node != view.Self),
-            SpaceNeededBytes = (ulong)SpaceShortfall.Compute(view, now),
+            SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now),
         };
         var verified = report.Audits.CreateEvaluator().CountMinVerified(requested.Watched);
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
@@ -92,7 +92,7 @@ internal sealed class ModelHealthHandler(
             var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health);
             info.Verified = (uint)verified[health.Entry.ModelId];
-            info.Origin = DownloadOriginMapper.Map(model, view.Policy);
+            info.Origin = UpstreamStatusMapper.Map(model, view.Policy);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
             info.StalledBy = failure is { LacksPath: true } ? UnreachableHolderFormatter.NoPath

@@ -82,7 +82,7 @@ internal static class ModelLookup
         if (found.Length == 1) return found[0];
         if (found.IsEmpty)
             throw new ControlException(
-                ControlExit.NotFound, "no-such-model",
+                CommandExitCode.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
                 $"lists the " +
@@ -95,7 +95,8 @@ internal static class ModelLookup
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
         return new ControlException(
-            ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
+            CommandExitCode.Usage, "ambiguous",
+            $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
@@ -104,7 +105,7 @@ internal static class ModelLookup
         if (swarm is null) throw SwarmCoreWorkQueue.NoNetwork();
         if (swarm.View is not null) return GetModels(swarm);
         throw new ControlException(
-            ControlExit.Incomplete, "no-charter",
+            CommandExitCode.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");
     }

@@ -36,9 +36,9 @@ internal static class ModelReplyMapper
 
     public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
     {
-        Core.Content.Models.CommitCoverage.Commit => "commit",
-        Core.Content.Models.CommitCoverage.Selection => "selection",
-        Core.Content.Models.CommitCoverage.Unconfirmed => "unconfirmed",
+        Core.Content.Models.GitCommitFileCoverage.Commit => "commit",
+        Core.Content.Models.GitCommitFileCoverage.Selection => "selection",
+        Core.Content.Models.GitCommitFileCoverage.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
         _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
             ? "selection" : "",
@@ -109,7 +109,7 @@ internal static class ModelReplyMapper
     public static IEnumerable<HolderInfo> MapHolders(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
         var counter = new SliceReplicaCounter(view, now);
-        var counted = SliceRun.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
+        var counted = UniformSliceRange.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
             .Where(copy => copy.Counted).Select(copy => copy.Node).ToHashSet();
         return model.Holders.Select(holder =>
         {

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class NetworkCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
     NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers,
-    InviteBuilder invites, JoinProbe probe)
+    InviteBuilder invites, JoinConnectivityProbe probe)
 {
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
@@ -105,7 +105,7 @@ internal sealed class NetworkCommandHandler(
 
     private static Policy Apply(CreateNetworkRequest request, Policy defaults)
     {
-        var timings = request.Pace.Length == 0 ? defaults.Timings : Timings.FindByName(request.Pace)
+        var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
             ?? throw ControlException.Usage("bad-pace", $"--pace {request.Pace} is unknown; use real or drill");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)

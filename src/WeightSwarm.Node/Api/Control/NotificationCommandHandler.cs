@@ -21,20 +21,20 @@ internal sealed class NotificationCommandHandler(
     {
         var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
             "bad-receiver",
-            $"cannot send notifications to '{UrlPasswords.Mask(request.Address)}': give a mail address, a " +
+            $"cannot send notifications to '{UrlPasswordRedactor.Mask(request.Address)}': give a mail address, a " +
             "webhook that starts with https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
             throw ControlException.Usage(
                 "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
         if (receiver.Kind == NotificationChannel.Command && user is not 0 && user != FileOwner.CurrentUserId)
             throw new ControlException(
-                ControlExit.Refused, "not-permitted",
+                CommandExitCode.Refused, "not-permitted",
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
         if (messenger.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
         var existing = store.Notices.ListReceivers().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
         if (existing[false].Count() >= MaxReceivers)
             throw new ControlException(
-                ControlExit.Refused, "too-many-receivers",
+                CommandExitCode.Refused, "too-many-receivers",
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notices.Add(receiver);
         // A new password replaces the old one, since the two would be listed alike.
@@ -47,7 +47,7 @@ internal sealed class NotificationCommandHandler(
         var receiver = Find(request.Address);
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
             throw new ControlException(
-                ControlExit.Refused, "is-configured",
+                CommandExitCode.Refused, "is-configured",
                 $"{receiver.MaskedAddress} comes from the configuration: remove it there; `weightswarm config` " +
                 "shows where it is defined");
         Remove(receiver);
@@ -86,9 +86,9 @@ internal sealed class NotificationCommandHandler(
         if (found.Count == 0)
             found = [.. all.Where(r => r.MaskedAddress.Contains(text, StringComparison.OrdinalIgnoreCase))];
         return found.Count == 1 ? found[0] : throw new ControlException(
-            ControlExit.NotFound, "no-such-receiver",
+            CommandExitCode.NotFound, "no-such-receiver",
             $"{(found.Count == 0 ? "no" : "more than one")} recipient matches " +
-            $"'{UrlPasswords.Mask(text)}': `weightswarm notify` lists the addresses");
+            $"'{UrlPasswordRedactor.Mask(text)}': `weightswarm notify` lists the addresses");
     }
 
     private ReceiverInfo MapReceiver(NotificationRecipient receiver) => new()

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
 internal sealed class PauseHandler(
-    ManualPauseSource owner, WorkPauseGate gate, TransferPauseLoop loop, SwarmCoreWorkQueue inbox, Clock clock)
+    ManualPauseCondition owner, WorkPauseGate gate, TransferPauseLoop loop, SwarmCoreWorkQueue inbox, Clock clock)
 {
     private const ulong MaxSeconds = 366 * 86_400;
 

@@ -81,14 +81,14 @@ internal sealed class PinHandler(
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
             throw Refuse("in-place", entry, "it is served from your own folder, which is never written to and lacks " +
                 $"some parts. `weightswarm restore {ShellQuoting.Quote(name)} DIR` gets a whole copy to add instead");
-        freeBytes += core.GetCacheRoom(new SliceRead(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
+        freeBytes += core.GetCacheRoom(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core)
             .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
         return missing <= available ? entry : throw new ControlException(
-            ControlExit.NoSpace, "no-room",
+            CommandExitCode.NoSpace, "no-room",
             $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and the donations have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
             $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
@@ -110,5 +110,5 @@ internal sealed class PinHandler(
     }
 
     private static ControlException Refuse(string code, Entry entry, string reason) =>
-        new(ControlExit.Refused, code, $"cannot pin {entry.Model}: {reason}");
+        new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 internal sealed class PlanCommandHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, DownloadOriginTracker origins, PortForwardingAdvice ports)
+    SwarmCoreWorkQueue inbox, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
 {
     public async Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation)
     {
@@ -24,7 +24,7 @@ internal sealed class PlanCommandHandler(
             var model = reach?.View.Find(range.Model);
             var line = MapLine(model?.Entry, range);
             if (model is not null && range.Action == ReplicationPlanAction.Blocked)
-                ReplicaPlacementFailureNotes.AddTo(line, model, unwanted!);
+                UnplacedReplicaNotes.AddTo(line, model, unwanted!);
             reply.Lines.Add(line);
         }
         reply.Lines.AddRange(ReplicaDeletionReplyMapper.Map(releases, reach?.View).Select(MapLine));
@@ -41,13 +41,13 @@ internal sealed class PlanCommandHandler(
         var reply = new WhyReply
         {
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry),
-            Origin = DownloadOriginMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
+            Origin = UpstreamStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : origins.Describe(model.Entry),
             NotWatched = untracked ?? "",
         };
         if (untracked is null) reply.Slices.AddRange(PlanExplanationMapper.Map(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
-        ReplicaPlacementFailureNotes.AddTo(report.Reach, model, reply, clock.Now, ports.Text);
+        UnplacedReplicaNotes.AddTo(report.Reach, model, reply, clock.Now, ports.Text);
         return reply;
     }
 

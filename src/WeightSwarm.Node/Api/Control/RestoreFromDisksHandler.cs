@@ -46,7 +46,7 @@ public static class RestoreFromDisksHandler
         catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
             throw new ControlException(
-                ControlExit.NoSpace, "no-space",
+                CommandExitCode.NoSpace, "no-space",
                 $"the volume of {request.Folder} is full; free some space and run the same command to resume");
         }
     }

@@ -44,14 +44,14 @@ internal sealed class RestoreHandler(
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
-    /// <summary>Serves a <see cref="RestoreTransferClient"/>.</summary>
+    /// <summary>Serves a <see cref="StreamingRestoreClient"/>.</summary>
     public async Task TransferAsync(
         IAsyncStreamReader<TransferRequest> requests, IServerStreamWriter<TransferEvent> responseStream,
         CancellationToken cancellation)
     {
         if (!await requests.MoveNext(cancellation)) return;
         CheckGlobs(requests.Current.Files);
-        var (entry, globs) = await new ModelSelectionLookup(inbox, store, contents)
+        var (entry, globs) = await new ModelFileLookup(inbox, store, contents)
             .FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var (model, isCatalogued) = await inbox.QueryAsync(
@@ -123,7 +123,7 @@ internal sealed class RestoreHandler(
         RestoreRequest request, CancellationToken cancellation)
     {
         if (!request.Drill || request.Model.Length > 0)
-            return await new ModelSelectionLookup(inbox, store, contents)
+            return await new ModelFileLookup(inbox, store, contents)
                 .FindAsync(request.Model, request.Files, cancellation);
         var models = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
         return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);

@@ -20,8 +20,9 @@ internal static class ScrubStatusMapper
     private static IEnumerable<ModelReadInfo> Map(
         IEnumerable<StoredModelSnapshot> models, ScrubProgressTracker scrub, Hash256? only)
     {
-        var folders = models.Where(model => !model.IsEmpty).ToDictionary(model => model.Key, m => new Folder(m));
-        (LocalModelKey? Key, Folder? Folder) current = default;
+        var folders =
+            models.Where(model => !model.IsEmpty).ToDictionary(model => model.Key, m => new FolderScrubStatus(m));
+        (LocalModelKey? Key, FolderScrubStatus? Folder) current = default;
         scrub.VisitReadTimes(only, read =>
         {
             // This saves hashing the folder's path for each slice.
@@ -35,7 +36,7 @@ internal static class ScrubStatusMapper
             .OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
-    private sealed record Folder(StoredModelSnapshot Model)
+    private sealed record FolderScrubStatus(StoredModelSnapshot Model)
     {
         /// <summary>When the least recently read slice was read, in Unix milliseconds; null if none is held.</summary>
         public long? OldestMs { get; set; }

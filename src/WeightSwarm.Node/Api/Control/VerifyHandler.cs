@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     SwarmCoreWorkQueue inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    DiskInspector inspector)
+    OnDemandDiskScanner inspector)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
@@ -29,7 +29,7 @@ internal sealed class VerifyHandler(
             .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
         if (only is not null && models.Count + unreadable.Count == 0)
             throw new ControlException(
-                ControlExit.NotFound, "not-held",
+                CommandExitCode.NotFound, "not-held",
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
                 $"{ShellQuoting.Quote(request.Model)}` lists its holders");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };

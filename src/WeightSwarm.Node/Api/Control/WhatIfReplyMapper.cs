@@ -32,15 +32,15 @@ internal static class WhatIfReplyMapper
     {
         switch (question)
         {
-            case WhatIfScenario.Lose lose:
+            case WhatIfScenario.RandomNodeLoss lose:
                 return (WhatIfReport.ForLoss(view, lose.Percent, seed, now),
                     $"{lose.Percent} % of the nodes are permanently lost at the same time");
-            case WhatIfScenario.Copies copies:
+            case WhatIfScenario.ReplicaTargetChange copies:
                 return (WhatIfReport.ForCopies(view, copies.Wanted, now),
                     $"the network's target is {copies.Wanted} copies for models without their own target");
             default:
                 var node = NodeIdPrefixResolver.Find(
-                    ((WhatIfScenario.Leave)question).Node, view.Nodes.Keys, "node", "peers");
+                    ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, "node", "peers");
                 return (WhatIfReport.ForLeaving(view, node, now),
                     $"node {node.ShortId}… leaves permanently without handing anything over");
         }

@@ -14,12 +14,12 @@ namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>
 /// Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.
-/// <see cref="DashboardChangeGuard"/> has authorised each request.
+/// <see cref="DashboardWriteAuthorizer"/> has authorised each request.
 /// </summary>
 internal sealed class DashboardActions(
     PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner trial,
     AddModelActions adding, AddModelPage addPage, DonationActions donations, DonatePage donatePage,
-    LimitActions limits, LimitsPage limitsPage, ModelActions models, SingleCopyAcknowledgement singleCopy)
+    BandwidthLimitActions limits, LimitsPage limitsPage, ModelActions models, SingleCopyAcknowledgement singleCopy)
     : IHttpRouteProvider
 {
     private delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);

@@ -80,9 +80,9 @@ internal static class DashboardPageSender
         page.Problem?.Exit switch
         {
             null => StatusCodes.Status200OK,
-            ControlExit.NotFound => StatusCodes.Status404NotFound,
-            ControlExit.Usage => StatusCodes.Status400BadRequest,
-            ControlExit.Refused => StatusCodes.Status403Forbidden,
+            CommandExitCode.NotFound => StatusCodes.Status404NotFound,
+            CommandExitCode.Usage => StatusCodes.Status400BadRequest,
+            CommandExitCode.Refused => StatusCodes.Status403Forbidden,
             _ => StatusCodes.Status409Conflict,
         },
         page);

@@ -10,7 +10,7 @@ internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, Da
     /// <summary>The total amount that this node has uploaded to peers.</summary>
     public UploadTotal Given { get; init; } = new(0, 0);
 
-    public IReadOnlyList<TimedJob> Jobs { get; init; } = [];
+    public IReadOnlyList<JobWithTransferRate> Jobs { get; init; } = [];
 
     public bool IsTestRestoreRunning { get; init; }
 }

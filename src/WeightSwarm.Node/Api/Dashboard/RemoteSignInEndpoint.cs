@@ -25,7 +25,7 @@ internal sealed partial class RemoteSignInEndpoint(
             return SignInPage.SendFormAsync(
                 context, StatusCodes.Status401Unauthorized,
                 isPost ? "You are not signed in, so nothing was changed." : "");
-        return isPost && request.Path == SignInPage.SignOutPath && DashboardChangeGuard.IsOwnForm(request)
+        return isPost && request.Path == SignInPage.SignOutPath && DashboardWriteAuthorizer.IsOwnForm(request)
             ? SignOutAsync(context) : next(context);
     }
 
@@ -33,7 +33,7 @@ internal sealed partial class RemoteSignInEndpoint(
 
     private async Task SignInWithPasswordAsync(HttpContext context, PasswordHash password)
     {
-        if (!DashboardChangeGuard.IsOwnForm(context.Request))
+        if (!DashboardWriteAuthorizer.IsOwnForm(context.Request))
         {
             await SignInPage.SendFormAsync(context, StatusCodes.Status403Forbidden, ExplainForeignForm(context));
             return;
@@ -109,7 +109,8 @@ internal sealed partial class RemoteSignInEndpoint(
     // The usual cause is a reverse proxy that is not configured yet.
     private static string ExplainForeignForm(HttpContext context)
     {
-        var (sent, own) = (context.Request.Headers.Origin.ToString(), DashboardChangeGuard.GetOrigin(context.Request));
+        var (sent, own) =
+            (context.Request.Headers.Origin.ToString(), DashboardWriteAuthorizer.GetOrigin(context.Request));
         return sent.Length == 0 || sent == own ? "Use this form to sign in."
             : $"The form was not submitted from {own}. If you use a reverse proxy, add its address to "
                 + $"`dashboard.proxies` (this request came from {GetClient(context)}), and have it send the Host, "

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// any local user can listen on one. The cookie is therefore limited to a random path that no other server can guess,
 /// under which the same pages are served. </para>
 /// </summary>
-internal sealed class DashboardAuthenticator(StateFolder state, LocalHttpPort port, Clock clock)
+internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts port, Clock clock)
 {
     /// <summary>Name of the query parameter that carries the one-time key in a sign-in link.</summary>
     public const string KeyName = "key";

@@ -49,7 +49,7 @@ internal sealed partial class DashboardCredentials(
     public void SetPassword(string? password)
     {
         if (PasswordFile is { Length: > 0 } file)
-            throw new ControlException(ControlExit.Refused, "password-from-file",
+            throw new ControlException(CommandExitCode.Refused, "password-from-file",
                 $"the password comes from {file} ({SettingTable.DashboardPasswordFile.Name}): edit that file and run "
                 + "`weightswarm config reload`");
         if (password is not null && Validate(password) is { } problem)

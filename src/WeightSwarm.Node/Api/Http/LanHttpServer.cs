@@ -14,25 +14,25 @@ namespace WeightSwarm.Node.Api.Http;
 /// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, LocalHttpPort port,
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, HttpServerPorts port,
     ILogger<LanHttpServer> log) : IsolatedWebServer("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =
         [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
 
-    private static readonly OriginAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
+    private static readonly OutboundAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
-        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.GetLanConnections(options);
+        kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.GetLanConnections(options);
         kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
     }
 
     // Only local clients are served, and containers on this machine reach the address through another interface.
     protected override void AddServices(IServiceCollection services) => services
-        .AddSingleton<IConnectionListenerFactory>(new InterfaceListenerFactory(options, restrictsReplies: false));
+        .AddSingleton<IConnectionListenerFactory>(new InterfaceBoundListenerFactory(options, restrictsReplies: false));
 
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 

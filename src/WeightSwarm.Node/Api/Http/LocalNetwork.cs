@@ -5,17 +5,17 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Distinguishes clients on the local network from those on the internet. Thread-safe.</summary>
-internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalInterface>> readInterfaces)
+internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalNetworkInterface>> readInterfaces)
 {
     private const long RefreshMs = 10_000;
 
-    private static readonly OriginAddressPolicy _private = new(Public: false, Private: true, Loopback: true);
+    private static readonly OutboundAddressPolicy _private = new(Public: false, Private: true, Loopback: true);
 
     private readonly Lock _lock = new();
-    private IReadOnlyList<LocalInterface> _interfaces = [];
+    private IReadOnlyList<LocalNetworkInterface> _interfaces = [];
     private long _readMs;
 
-    public LocalNetwork(Clock clock) : this(clock, LocalInterface.ReadAll) { }
+    public LocalNetwork(Clock clock) : this(clock, LocalNetworkInterface.ReadAll) { }
 
     /// <summary>
     /// Whether an address is private or on a subnet of this machine. Labs, and homes with IPv6, use public addresses.
@@ -37,7 +37,7 @@ internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalInterfac
     /// <summary>Converts an IPv4-mapped IPv6 address to IPv4, and returns other addresses unchanged.</summary>
     public static IPAddress Unmap(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
-    private IReadOnlyList<LocalInterface> GetInterfaces()
+    private IReadOnlyList<LocalNetworkInterface> GetInterfaces()
     {
         lock (_lock)
         {

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LoopbackHttpServer(
-    DaemonOptions options, LocalHttpPort port, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
+    DaemonOptions options, HttpServerPorts port, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
     : IsolatedWebServer("http")
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
@@ -22,7 +22,7 @@ internal sealed class LoopbackHttpServer(
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
-        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.HttpConnections;
+        kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.HttpConnections;
         kestrel.Listen(IPAddress.Loopback, options.HttpPort);
     }
 

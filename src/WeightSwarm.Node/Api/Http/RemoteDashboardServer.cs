@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// needs a session or the metrics token, even one from this machine, which may be a reverse proxy's.
 /// </summary>
 internal sealed partial class RemoteDashboardServer(
-    DaemonOptions options, LiveSettings settings, LocalHttpPort port, DashboardRoutes routes,
+    DaemonOptions options, LiveSettings settings, HttpServerPorts port, DashboardRoutes routes,
     DashboardCredentials credentials, IRemoteSignIn signIn, LocalNetwork network, ILogger<RemoteDashboardServer> log)
     : IsolatedWebServer("dashboard")
 {
@@ -28,7 +28,7 @@ internal sealed partial class RemoteDashboardServer(
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        var connections = Math.Min(DescriptorBudget.Current.GetLanConnections(options), MaxConnections);
+        var connections = Math.Min(FileDescriptorBudget.Current.GetLanConnections(options), MaxConnections);
         kestrel.Limits.MaxConcurrentConnections = connections;
         kestrel.Limits.MaxRequestBodySize = MaxRequestBytes;
         kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);

@@ -13,13 +13,14 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
-    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, CuratorService curators,
     SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
 {
-    private sealed record Snapshot(NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
+    private sealed record CatalogueSnapshot(
+        NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
     {
-        public Timings Timings => Charter.Policy.Timings;
+        public TimingProfile Timings => Charter.Policy.Timings;
     }
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -28,7 +29,7 @@ internal sealed partial class CatalogueMaintenance(
         {
             var now = await inbox.QueryAsync(
                 core => core?.Charter is { } charter
-                    ? new Snapshot(core.Network, core.Self, charter, core.Now.UnixMs, core.IsCaughtUp) : null,
+                    ? new CatalogueSnapshot(core.Network, core.Self, charter, core.Now.UnixMs, core.IsCaughtUp) : null,
                 stopping);
             try
             {
@@ -39,11 +40,12 @@ internal sealed partial class CatalogueMaintenance(
                 // The node has left its network, or the founder's key file cannot be read.
                 LogFailed(e.Message);
             }
-            await Task.Delay(TimeSpan.FromMilliseconds((now?.Timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
+            await Task.Delay(
+                TimeSpan.FromMilliseconds((now?.Timings ?? TimingProfile.Drill).PlanMs), clock.Time, stopping);
         }
     }
 
-    private async Task MaintainAsync(Snapshot now, CancellationToken stopping)
+    private async Task MaintainAsync(CatalogueSnapshot now, CancellationToken stopping)
     {
         using var membership = await network.LockAsync(stopping);
         if (network.Network != now.Network) return;
@@ -61,7 +63,7 @@ internal sealed partial class CatalogueMaintenance(
     }
 
     private async Task RenewAsync(
-        NodeId author, Func<CatalogueSigningKey> loadKey, Snapshot now, CancellationToken stopping)
+        NodeId author, Func<CatalogueSigningKey> loadKey, CatalogueSnapshot now, CancellationToken stopping)
     {
         var skewMs = now.Timings.ClockSkewMs;
         var (records, unixMs) = await inbox.QueryNetworkAsync(

@@ -10,7 +10,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
-internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQueue inbox, Clock clock) : IDisposable
+internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQueue inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
@@ -66,7 +66,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
         {
             var (isDue, nowMs, timings) = await inbox.QueryNetworkAsync(
                 core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
-                    core.Charter?.Policy.Timings ?? Timings.Real), cancellation);
+                    core.Charter?.Policy.Timings ?? TimingProfile.Real), cancellation);
             // Distinct times keep revisions in order when only the envelope's time is available.
             _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + timings.ClockSkewMs / 2);
             return isDue ? key.Author.Renew(record, _renewedMs, timings.ClockSkewMs) : null;
@@ -124,7 +124,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.Contains(key.Author.Id))
             throw new ControlException(
-                ControlExit.Refused, "not-yours",
+                CommandExitCode.Refused, "not-yours",
                 $"{entry.Model} was catalogued by another curator: only that curator or the founder can withdraw it");
         await WriteAsync(key, entry with { Active = false }, cancellation);
         return (entry, isFounder ? 0 : authors.Count - 1);
@@ -144,7 +144,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
             core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new ControlException(
-            ControlExit.Refused, "over-budget",
+            CommandExitCode.Refused, "over-budget",
             $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this curator has already used " +
             $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
             "for a larger budget, or withdraw a model");
@@ -152,6 +152,6 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmCoreWorkQ
 
     /// <summary>Creates the error raised when this node has no key that may add the model.</summary>
     public static ControlException CreateNoCuratorError(string model) => new(
-        ControlExit.Refused, "no-curator",
+        CommandExitCode.Refused, "no-curator",
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
 }

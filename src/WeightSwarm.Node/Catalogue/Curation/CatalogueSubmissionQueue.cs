@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <see cref="CatalogueSubmissionPlan"/> periodically and whenever the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
-    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, NodeKey own,
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own,
     NodeStore store,
     SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
     : BackgroundLoop(failure)
@@ -50,10 +50,10 @@ internal sealed partial class CatalogueSubmissionQueue(
     private async Task UpdateAsync(CancellationToken stopping)
     {
         using var membership = await network.LockAsync(stopping);
-        ScheduleIn(Timings.Real.PlanMs);
+        ScheduleIn(TimingProfile.Real.PlanMs);
         if (store.Offers.IsEmpty) return;
         var (timings, isCaughtUp) = await inbox.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? Timings.Real, core?.HasReconciled ?? false), stopping);
+            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real, core?.HasReconciled ?? false), stopping);
         // Until it has caught up, a node does not know what was accepted, rejected or withdrawn.
         var isReady = isCaughtUp || network.IsFounder;
         ScheduleIn(isReady ? timings.PlanMs : 5 * timings.TickMs);

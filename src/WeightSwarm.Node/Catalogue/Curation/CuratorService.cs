@@ -18,7 +18,7 @@ internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped)
 /// new version of the network's rules (the charter).
 /// </summary>
 internal sealed class CuratorService(
-    CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
     /// <summary>Adds a curator (a key allowed to add models) or changes its permissions.</summary>
     /// <param name="node">The node id, or a prefix of it.</param>
@@ -42,7 +42,7 @@ internal sealed class CuratorService(
         var others = charter.Curators.Where(c => c.Key != curator.Key).ToList();
         if (others.Count >= RecordBodyCodec.MaxCurators)
             throw new ControlException(
-                ControlExit.Refused, "too-many-curators",
+                CommandExitCode.Refused, "too-many-curators",
                 $"the network already has {others.Count} curators, and the limit is {RecordBodyCodec.MaxCurators}: " +
                 "remove one with `weightswarm network curator remove NODE`");
         return charter with { Curators = [.. others, curator] };

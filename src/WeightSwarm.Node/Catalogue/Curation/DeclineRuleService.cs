@@ -25,7 +25,7 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
     /// <exception cref="ControlException">The rule is empty, can never match, or exceeds the limit on
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new ControlException(
-        ControlExit.Refused, "too-many-rules",
+        CommandExitCode.Refused, "too-many-rules",
         $"there are already {Rules.Count} rules; the limit is {ModelDeclineRule.MaxRules} rules and " +
         $"{ModelDeclineRule.MaxBytes} " +
         "bytes in total: remove some with `weightswarm accept N`");
@@ -53,7 +53,7 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
         {
             if (!store.Declines.Remove(number))
                 throw new ControlException(
-                    ControlExit.NotFound, "no-such-rule",
+                    CommandExitCode.NotFound, "no-such-rule",
                     $"there is no rule {number}; `weightswarm declined` lists them");
             network.RefreshDescription();
         }
@@ -100,5 +100,5 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
     }
 
     private static ControlException CreateUsageError(string code, string message) =>
-        new(ControlExit.Usage, code, message);
+        new(CommandExitCode.Usage, code, message);
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Adds branches, tags and former names to a model that is already in the catalogue.</summary>
 internal sealed class ModelAliasRecorder(
-    CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
     /// Adds aliases (branches, tags, former names) to a catalogue entry and re-signs it, if any is new. Returns the
@@ -53,7 +53,7 @@ internal sealed class ModelAliasRecorder(
     /// also resolve to the other entries of that entry's commit, whose files may differ between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
-        entry.Extent == CommitCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
+        entry.Extent == GitCommitFileCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
         || ModelReferenceResolver.SelectSameRevision(catalogued, entry).Length <= 1;
 
     private static string FormatNote(string name) =>

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Handles models that members propose to a curator (a key allowed to add models).</summary>
 internal sealed class ModelProposalService(
-    CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
+    SigningKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
     /// <summary>
@@ -31,7 +31,7 @@ internal sealed class ModelProposalService(
             core => core.Proposals.Count(p => p.Proposer == core.Self && p.RejectionReason is null), cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new ControlException(
-                ControlExit.Refused, "too-many-proposals",
+                CommandExitCode.Refused, "too-many-proposals",
                 $"this node has {open} proposals that no curator has accepted yet, and the limit is " +
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted (`weightswarm proposals` lists " +
                 $"them)");
@@ -55,7 +55,7 @@ internal sealed class ModelProposalService(
         var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
         if (content is null)
             throw new ControlException(
-                ControlExit.Incomplete, "no-content",
+                CommandExitCode.Incomplete, "no-content",
                 $"cannot accept {entry.Model}: {problem}; is the node that proposed it online?");
         await proofs.GetAsync(content, proposers, cancellation);
         // An invalid commit proof is no reason to reject the model.
@@ -96,14 +96,14 @@ internal sealed class ModelProposalService(
             }, cancellation);
         if (found.Count == 0)
             throw new ControlException(
-                ControlExit.NotFound, "no-such-proposal",
+                CommandExitCode.NotFound, "no-such-proposal",
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the " +
                 "proposed models");
         List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (distinct.Count == 1) return found;
         throw new ControlException(
-            ControlExit.Usage, "ambiguous",
+            CommandExitCode.Usage, "ambiguous",
             $"'{model}' is ambiguous; specify one of " +
             $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
     }

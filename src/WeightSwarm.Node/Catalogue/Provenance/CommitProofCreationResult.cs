@@ -25,7 +25,7 @@ internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
         if (bytes.Length > GitCommitProof.MaxBytes) return None($"it would be too large ({bytes.Length} bytes)");
         var (found, problem) = CommitProofProvider.Check(bytes, revision, manifest);
         if (found is null) return Mismatch(problem);
-        var compared = CommitFileCheck.Run(found.Chain, getPath, isHashed, cancellation);
+        var compared = GitCommitFileVerifier.Run(found.Chain, getPath, isHashed, cancellation);
         if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed

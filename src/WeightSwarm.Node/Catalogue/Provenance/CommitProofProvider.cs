@@ -36,7 +36,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
 
     /// <summary>
     /// Obtains and verifies a model's commit proof, and compares the local files with it as in
-    /// <see cref="CommitFileCheck.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
+    /// <see cref="GitCommitFileVerifier.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
     /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
@@ -48,7 +48,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         if (proof is not null)
         {
             var compared = await Task.Run(
-                () => CommitFileCheck.Run(proof.Chain, getPath, isHashed, cancellation), cancellation);
+                () => GitCommitFileVerifier.Run(proof.Chain, getPath, isHashed, cancellation), cancellation);
             if (compared.Fault.Length == 0) return new CommitProofResult(proof, compared, "");
             Reject(content.Entry, compared.Fault);
         }
@@ -93,7 +93,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);
         if (proof is null) return CommitProofResult.Reject($"its commit proof is invalid: {problem}");
         var paths = files.ToDictionary(file => file.Path, file => Path.Combine(folder, file.Path));
-        var compared = CommitFileCheck.Run(
+        var compared = GitCommitFileVerifier.Run(
             proof.Chain, file => paths.GetValueOrDefault(file.Path), isHashed: true, cancellation);
         return compared.Fault.Length == 0 ? new CommitProofResult(proof, compared, "")
             : CommitProofResult.Reject($"its commit proof is invalid: {compared.Fault}") with { Compared = compared };

@@ -10,10 +10,10 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses)
 {
     /// <summary>Opens git's connections if the daemon is bound to an interface; null lets git connect.</summary>
-    public BoundConnector? Connector { get; init; }
+    public InterfaceBoundConnector? Connector { get; init; }
 
     /// <summary>The proxy used to reach the Git server; null for none. Requires <see cref="Connector"/>.</summary>
-    public ProxyServer? Proxy { get; init; }
+    public ProxyEndpoint? Proxy { get; init; }
 }
 
 /// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
@@ -39,7 +39,7 @@ internal sealed class GitCommitFetcher(Clock clock)
     {
         using var repository = new ScratchGitRepository(folder, clock.Time);
         await using var proxy = remote.Connector is { } connector
-            ? new GitConnectionForwarder(remote, connector) : null;
+            ? new GitLoopbackProxy(remote, connector) : null;
         await repository.RunAsync(
             [
                 "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",

@@ -22,7 +22,8 @@ internal sealed class GitCommitProofPrefetcher(
         while (true)
         {
             // Poll quickly until the network's timing profile is known.
-            var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Drill;
+            var timings =
+                await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
             foreach (var entry in ListHeldWithProof(await inbox.GetSnapshotAsync(stopping)))
                 if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)

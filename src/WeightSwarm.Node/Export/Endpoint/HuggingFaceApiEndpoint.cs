@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceApiEndpoint(
-    ServedModelLibrary library, ModelFileRequestHandler files, ModelTaskReader tasks, OllamaRegistryHandler ollama,
-    HubFallback fallback)
+    ServedModelLibrary library, ModelFileRequestHandler files, ModelPipelineInfoReader tasks,
+    OllamaRegistryHandler ollama, HubFallbackProxy fallback)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     internal const int ReadAheadBytes = 4 << 20;
@@ -61,7 +61,7 @@ internal sealed class HuggingFaceApiEndpoint(
         catch (ModelEndpointException error) when (error.IsUncatalogued)
         {
             if (!fallback.IsEnabled && HubFallbackRoute.IsForwardable(parts))
-                throw error.WithRemedy(HubFallback.Remedy);
+                throw error.WithRemedy(HubFallbackProxy.Remedy);
             if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
     }

@@ -23,7 +23,7 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
             Architecture = entry.Facts?.Architecture ?? "",
             Files = { revision.Files.Values.Select(Describe) },
         };
-        if (OllamaSetupStore.Find(state, entry.Model, file.File.Sha256) is { } setup) model.OllamaSetups.Add(setup);
+        if (SavedOllamaSettings.Find(state, entry.Model, file.File.Sha256) is { } setup) model.OllamaSetups.Add(setup);
         var projector = FindProjector(revision, weights);
         var texts = OllamaLayoutBuilder.Create(model, Describe(file), projector is null ? null : Describe(projector))
             .Texts.Select(text => Encoding.UTF8.GetBytes(text.Text)).ToArray();

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// /v2/ORG/MODEL/blobs/sha256:HASH.
 /// </summary>
 internal sealed class OllamaRegistryHandler(
-    ServedModelLibrary library, ModelFileRequestHandler files, HubFallback fallback, StateFolder state)
+    ServedModelLibrary library, ModelFileRequestHandler files, HubFallbackProxy fallback, StateFolder state)
 {
     public static bool IsRoute(string[] parts) => parts is ["v2", _, _, "manifests" or "blobs", _];
 

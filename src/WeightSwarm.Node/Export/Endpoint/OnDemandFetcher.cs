@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
-    DownloadOriginTracker origins, AwaitedModelTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
+    WebSeedRegistry origins, AwaitedModelTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -34,9 +34,9 @@ internal sealed class OnDemandFetcher(
     /// <summary>Starts a read of a byte range, and the fetches of the missing slices that cover it.</summary>
     /// <exception cref="ModelEndpointException">No source is online, there is no space, the node is paused, or fetching
     /// is not allowed.</exception>
-    internal async Task<ActiveRead> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
+    internal async Task<ActiveRangeRead> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
-        var read = new ActiveRead(inbox, file, range);
+        var read = new ActiveRangeRead(inbox, file, range);
         try
         {
             read.Interest = await FetchAsync(read, context);
@@ -55,7 +55,8 @@ internal sealed class OnDemandFetcher(
     /// </summary>
     /// <returns>Whether the piece has to wait for space that other readers are using.</returns>
     /// <exception cref="ModelEndpointException">The piece cannot arrive.</exception>
-    internal async Task<bool> CheckAsync(ActiveRead read, int piece, bool needsSource, CancellationToken cancellation)
+    internal async Task<bool> CheckAsync(
+        ActiveRangeRead read, int piece, bool needsSource, CancellationToken cancellation)
     {
         var slice = read.Entry.GetSliceIndex(piece);
         CheckPause(read.File, piece, piece);
@@ -74,7 +75,7 @@ internal sealed class OnDemandFetcher(
 
     /// <summary>Waits for a piece; returns false on timeout.</summary>
     internal async Task<bool> WaitForPieceAsync(
-        ActiveRead read, int piece, TimeSpan timeout, CancellationToken cancellation)
+        ActiveRangeRead read, int piece, TimeSpan timeout, CancellationToken cancellation)
     {
         var entry = read.Entry;
         var slice = entry.GetSliceIndex(piece);
@@ -107,7 +108,7 @@ internal sealed class OnDemandFetcher(
     public void Dispose() => _prioritising.Dispose();
 
     /// <summary>Requests missing slices and subscribes to updates on holders; null if none is missing.</summary>
-    private async Task<IDisposable?> FetchAsync(ActiveRead read, HttpContext context)
+    private async Task<IDisposable?> FetchAsync(ActiveRangeRead read, HttpContext context)
     {
         var (file, entry, cancellation) = (read.File, read.Entry, context.RequestAborted);
         // The model may have been catalogued a moment ago.
@@ -209,7 +210,7 @@ internal sealed class OnDemandFetcher(
     /// Throws if there is not enough space for the missing slices, even after evicting cached data. Returns true if the
     /// space only becomes available once other reads release it.
     /// </summary>
-    private async Task<bool> CheckSpaceAsync(ActiveRead read, List<int> slices, CancellationToken cancellation)
+    private async Task<bool> CheckSpaceAsync(ActiveRangeRead read, List<int> slices, CancellationToken cancellation)
     {
         var (file, entry) = (read.File, read.Entry);
         if (GetMissingBytes() == 0) return false;

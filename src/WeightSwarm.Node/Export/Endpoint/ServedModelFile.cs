@@ -19,7 +19,7 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     public ManifestFile File => Content.Manifest.Files[Index];
 
     /// <summary>The file's entry in the .torrent, which gives its range of pieces.</summary>
-    public MetainfoFile Layout => Content.Metainfo.Files[Index];
+    public MetainfoFileEntry Layout => Content.Metainfo.Files[Index];
 
     /// <summary>The file's HTTP ETag. It matches Hugging Face's if this node has the model's commit proof.</summary>
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;

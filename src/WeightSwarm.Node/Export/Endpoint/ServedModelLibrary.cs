@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class ServedModelLibrary(
     SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
-    HubFallback fallback)
+    HubFallbackProxy fallback)
 {
     private const int MaxCached = 16;
 

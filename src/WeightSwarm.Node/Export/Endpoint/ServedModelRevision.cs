@@ -44,13 +44,14 @@ internal sealed class ServedModelRevision
 
     /// <summary>Whether a path is missing from the catalogued files but may exist in the upstream repository.</summary>
     public bool MayOmit(string path) => !Files.ContainsKey(path)
-        && (IsPartial ? _listing?.GetState(path) != CommitPathState.Absent : MayLackQuantisations && IsGguf(path));
+        && (IsPartial ? _listing?.GetState(path) != CommitPathPresence.Absent : MayLackQuantisations && IsGguf(path));
 
     /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) => Files.GetValueOrDefault(path) ?? throw CreateNotFoundError(path);
 
     /// <summary>Creates the error for a path that is neither a catalogued file nor a folder with one.</summary>
     public ModelEndpointException CreateNotFoundError(string path) => MayOmit(path)
-        ? ModelEndpointException.FileNotPreserved(Revision, path, _listing?.GetState(path) == CommitPathState.Present)
+        ? ModelEndpointException.FileNotPreserved(
+            Revision, path, _listing?.GetState(path) == CommitPathPresence.Present)
         : ModelEndpointException.FileNotFound(path, Revision.Commit);
 }

@@ -47,12 +47,12 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
             var (wanted, folder) = (next, replica.GetFolder(replica.Entry.GetSliceIndex(next)));
-            var source = new PieceSourceFolder(replica.GetRoot(folder), folder.Files);
+            var source = new LocalPieceSource(replica.GetRoot(folder), folder.Files);
             _ahead.Enqueue((wanted, Task.Run(() => Read(source, wanted))));
         }
     }
 
-    private byte[]? Read(PieceSourceFolder folder, int piece)
+    private byte[]? Read(LocalPieceSource folder, int piece)
     {
         var length = (int)file.Content.Metainfo.GetPieceBytes(piece);
         var buffer = ArrayPool<byte>.Shared.Rent(length);

@@ -14,17 +14,17 @@ namespace WeightSwarm.Node.Export.Restore;
 /// <param name="replica">The loaded replica, which says where each slice is; null to search every folder.</param>
 /// <param name="timeout">The time allowed for reading one piece.</param>
 internal sealed class LocalPieceReader(
-    ValidatedModelMetadata content, List<PieceSourceFolder> folders, LocalReplica? replica, TimeSpan timeout)
+    ValidatedModelMetadata content, List<LocalPieceSource> folders, LocalReplica? replica, TimeSpan timeout)
 {
     private byte[]? _buffer;
 
     /// <summary>Lists the folders, on available disks, in which this node has or had any of a model.</summary>
-    public static List<PieceSourceFolder> FindFolders(
+    public static List<LocalPieceSource> FindFolders(
         ValidatedModelMetadata content, NodeStore store, DonationLedger ledger)
     {
-        List<PieceSourceFolder> found = [];
+        List<LocalPieceSource> found = [];
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            found.Add(new PieceSourceFolder(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo)));
+            found.Add(new LocalPieceSource(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo)));
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .Select(d => d.Donation))
         {
@@ -32,7 +32,7 @@ internal sealed class LocalPieceReader(
             try
             {
                 if (Directory.Exists(folder))
-                    found.Add(new PieceSourceFolder(
+                    found.Add(new LocalPieceSource(
                         Path.Combine(folder, content.Metainfo.Name),
                         ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation.Id), folder)));
             }
@@ -72,7 +72,7 @@ internal sealed class LocalPieceReader(
 
     // The slices that a donation lacks are holes in sparse files. A donor of one slice of a 700 GB model must not read
     // and hash all of those zeros.
-    private List<PieceSourceFolder> GetCandidates(int piece)
+    private List<LocalPieceSource> GetCandidates(int piece)
     {
         if (replica is null or { InPlace: true }) return [.. folders];
         var slice = replica.Entry.GetSliceIndex(piece);

@@ -34,7 +34,7 @@ internal static class ManifestFileVerifier
         CancellationToken cancellation = default)
     {
         var verdicts = new FileVerificationResult[files.Length];
-        var meter = new Meter(files.Sum(f => f.Bytes), progress);
+        var meter = new HashProgressCounter(files.Sum(f => f.Bytes), progress);
         var options = new ParallelOptions
         {
             MaxDegreeOfParallelism = Environment.ProcessorCount,
@@ -49,7 +49,7 @@ internal static class ManifestFileVerifier
     }
 
     private static FileVerificationResult Verify(
-        string folder, ManifestFile file, Meter meter, CancellationToken cancellation)
+        string folder, ManifestFile file, HashProgressCounter meter, CancellationToken cancellation)
     {
         var path = Path.Combine(folder, file.Path);
         if (LinuxFiles.Stat(path, followLinks: true, out var error) is not { } stamp)
@@ -81,7 +81,7 @@ internal static class ManifestFileVerifier
         }
     }
 
-    private sealed class Meter(long totalBytes, IProgress<FileHashProgress>? progress)
+    private sealed class HashProgressCounter(long totalBytes, IProgress<FileHashProgress>? progress)
     {
         private readonly object _lock = new();
         private long _bytes;

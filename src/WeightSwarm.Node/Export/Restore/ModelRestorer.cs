@@ -55,8 +55,8 @@ internal sealed record RestoreOutcome(
 /// </summary>
 internal sealed class ModelRestorer(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
-    AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
-    HolderConnector holders, IVolumeInspector volumes,
+    AwaitedModelTracker wants, WebSeedRegistry origins, WebSeedProxyServer shim,
+    ReplicaPeerConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
     ReplicaTable table, StateFolder state, IHostApplicationLifetime lifetime)
 {
@@ -67,7 +67,7 @@ internal sealed class ModelRestorer(
     // Each download has its own engine, and the descriptors for those belong to the process.
     private static readonly ConcurrencyLimiter _engineSlots = new(new ConcurrencyLimiterOptions
     {
-        PermitLimit = DescriptorBudget.Current.Restores,
+        PermitLimit = FileDescriptorBudget.Current.Restores,
         QueueLimit = int.MaxValue,
     });
 
@@ -161,7 +161,7 @@ internal sealed class ModelRestorer(
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new ControlException(
-                ControlExit.Incomplete, "stopping",
+                CommandExitCode.Incomplete, "stopping",
                 $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
         }
     }
@@ -211,7 +211,7 @@ internal sealed class ModelRestorer(
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new ControlException(
-                    ControlExit.Incomplete, "no-metainfo",
+                    CommandExitCode.Incomplete, "no-metainfo",
                     $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
                     $"nodes " +
                     $"hold it");
@@ -220,7 +220,7 @@ internal sealed class ModelRestorer(
     }
 
     private Task<TimeSpan> GetTimeoutAsync(CancellationToken cancellation) => inbox.QueryAsync(
-        core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? Timings.Real).RestoreTimeoutMs),
+        core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? TimingProfile.Real).RestoreTimeoutMs),
         cancellation);
 
     private Task<long> FetchAsync(
@@ -230,7 +230,7 @@ internal sealed class ModelRestorer(
         var wasEmpty = staging.GetAllocatedBytes() == 0;
         var plan = new FetchPlan(
             selection.Content, staging.Folder,
-            source => new LocalRestoreCopier(source, selection, staging, report).CopyAsync(cancellation),
+            source => new LocalPieceCopier(source, selection, staging, report).CopyAsync(cancellation),
             engine => new RestoreDownloader(engine, selection, staging, clock, report))
         {
             SwarmOnly = swarmOnly,
@@ -256,7 +256,7 @@ internal sealed class ModelRestorer(
         using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
         await using var own = await Task.Run(() => CreateEngine(plan.EngineSettings), cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
-        using var origin = new DownloadOriginWebSeed(origins, shim, own);
+        using var origin = new WebSeedAttacher(origins, shim, own);
         var fetch = plan.CreateDownloader(own);
         (fetch.Origin, fetch.IsPrivate) = (plan.SwarmOnly ? null : origin, await inbox.IsPrivateAsync(cancellation));
         if (await fetch.RunAsync(
@@ -278,7 +278,7 @@ internal sealed class ModelRestorer(
         }
     }
 
-    private async Task<List<PieceSourceFolder>> FindLocalFoldersAsync(
+    private async Task<List<LocalPieceSource>> FindLocalFoldersAsync(
         ValidatedModelMetadata content, TimeSpan timeout, CancellationToken cancellation)
     {
         try
@@ -305,7 +305,7 @@ internal sealed class ModelRestorer(
         return wanted.Slices.Any(scarce.Contains);
     }
 
-    private ControlException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFile> files)
+    private ControlException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFileEntry> files)
     {
         var names = string.Join(", ", files.Take(MaxListedFiles).Select(file => file.Path))
             + (files.Count > MaxListedFiles ? $" and {files.Count - MaxListedFiles} more" : "");
@@ -313,7 +313,7 @@ internal sealed class ModelRestorer(
             .Select(ledger.GetStatus)
             .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
         return new ControlException(
-            ControlExit.Incomplete, "incomplete",
+            CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
                 ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
@@ -331,7 +331,7 @@ internal sealed class ModelRestorer(
                 $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
-            ControlExit.Incomplete, "incomplete",
+            CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
             "The " +
             $"partial download is kept in {staging}; run the same command again to resume");

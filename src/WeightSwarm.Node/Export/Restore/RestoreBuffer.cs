@@ -33,8 +33,8 @@ internal sealed class RestoreBuffer : IDisposable
     private readonly ValidatedModelMetadata _content;
     private readonly PieceSender _sender;
     private readonly Func<CancellationToken, Task<SliceSet>> _findSourceless;
-    private readonly PieceWindow _window;
-    private readonly PieceSourceFolder _files;
+    private readonly PieceDownloadWindow _window;
+    private readonly LocalPieceSource _files;
     private readonly byte[] _piece;
     private readonly string _folder;
     private SliceSet _sourceless = SliceSet.Empty;
@@ -49,16 +49,16 @@ internal sealed class RestoreBuffer : IDisposable
         var capacity = Math.Min(MaxBytes, free / FreeSpaceDivisor) / length;
         if (capacity == 0)
             throw new ControlException(
-                ControlExit.NoSpace, "no-space",
+                CommandExitCode.NoSpace, "no-space",
                 $"the daemon needs {ByteSize.Format(FreeSpaceDivisor * length)} free in {state.FolderPath} to " +
                 $"download {content.Entry.Model}, but has {ByteSize.Format(free)}; free some space there and run the " +
                 "same command again");
         var run = Math.Max(1, Math.Min(RunBytes / length, capacity / MinRuns));
         (_content, _sender, _findSourceless, _piece) = (content, sender, findSourceless, new byte[length]);
-        _window = new PieceWindow(sender.Missing, content.Entry.PiecesPerSlice, (int)capacity, (int)run);
+        _window = new PieceDownloadWindow(sender.Missing, content.Entry.PiecesPerSlice, (int)capacity, (int)run);
         _folder = Path.Combine(GetParentFolder(state), Guid.NewGuid().ToString("N"));
         Staging = RestoreStagingFolder.Open(content.Entry, _folder);
-        _files = new PieceSourceFolder(
+        _files = new LocalPieceSource(
             Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateUncut(content.Metainfo));
         // Pieces then stay, and a volume without holes also allocates the gaps between them.
         var needed = sender.Missing.Select(content.Metainfo.GetFileIndex).Distinct()
@@ -66,7 +66,7 @@ internal sealed class RestoreBuffer : IDisposable
         if (needed <= free / FreeSpaceDivisor || CanPunchHoles()) return;
         Dispose();
         throw new ControlException(
-            ControlExit.NoSpace, "no-space",
+            CommandExitCode.NoSpace, "no-space",
             $"the file system of {state.FolderPath} cannot free parts of files, so the daemon needs " +
             $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
             "fewer files at a time with --files, or into a folder that belongs to the daemon's user");
@@ -142,7 +142,7 @@ internal sealed class RestoreBuffer : IDisposable
         var path = Path.Combine(_files.Root, file.Path);
         if (!_files.TryRead(metainfo, piece, bytes.Span))
             throw new ControlException(
-                ControlExit.Failure, "disk",
+                CommandExitCode.Failure, "disk",
                 $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +
                 "the same command again");
         await _sender.SendAsync(piece, bytes, cancellation);

@@ -28,10 +28,10 @@ internal sealed class RestoreDownloader(
     private bool _isChecked;
     private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs;
 
-    private enum RoundEnd { Done, Stalled, LiftBans }
+    private enum DownloadAttemptOutcome { Done, Stalled, LiftBans }
 
     /// <summary>Connects this download to the URL that the model came from; null if that must not be used.</summary>
-    public DownloadOriginWebSeed? Origin { get; set; }
+    public WebSeedAttacher? Origin { get; set; }
 
     public bool IsPrivate { get; set; }
 
@@ -57,14 +57,14 @@ internal sealed class RestoreDownloader(
         CancellationToken cancellation)
     {
         var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
-        RoundEnd end;
+        DownloadAttemptOutcome end;
         do end = await RunRoundAsync(poller, sources, timeout, cancellation);
-        while (end == RoundEnd.LiftBans);
-        return end == RoundEnd.Done;
+        while (end == DownloadAttemptOutcome.LiftBans);
+        return end == DownloadAttemptOutcome.Done;
     }
 
     /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
-    private async Task<RoundEnd> RunRoundAsync(
+    private async Task<DownloadAttemptOutcome> RunRoundAsync(
         TorrentPoller poller, RestoreSourceConnector sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
@@ -90,7 +90,7 @@ internal sealed class RestoreDownloader(
         }
     }
 
-    private async Task<RoundEnd> PollUntilDoneAsync(
+    private async Task<DownloadAttemptOutcome> PollUntilDoneAsync(
         TorrentPoller poller, RestoreSourceConnector sources, StallDetector stall,
         CancellationToken cancellation)
     {
@@ -109,13 +109,14 @@ internal sealed class RestoreDownloader(
             var sent = Buffer?.SentBytes;
             if (_bans.ShouldLift(
                 status.TotalDownloadedBytes, sent ?? status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
-                return RoundEnd.LiftBans;
+                return DownloadAttemptOutcome.LiftBans;
             // No data arrives while the folder is being hashed or the command is busy, however long that takes.
-            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes + (sent ?? 0))) return RoundEnd.Stalled;
+            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes + (sent ?? 0)))
+                return DownloadAttemptOutcome.Stalled;
             await ConnectAsync(sources, cancellation);
             await SaveIfDueAsync(cancellation);
         }
-        return RoundEnd.Done;
+        return DownloadAttemptOutcome.Done;
     }
 
     private async Task ConnectAsync(

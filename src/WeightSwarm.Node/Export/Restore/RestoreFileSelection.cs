@@ -25,7 +25,7 @@ internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, Immu
         var selection = new RestoreFileSelection(content, [.. chosen]);
         if (selection.Indexes.Length > 0) return selection;
         throw new ControlException(
-            ControlExit.NotFound, "no-such-file",
+            CommandExitCode.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
             $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
     }

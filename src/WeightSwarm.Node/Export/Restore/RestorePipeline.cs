@@ -55,9 +55,9 @@ internal sealed class RestorePipeline(
         if (published.Outcome != RestoreMoveStatus.Complete) throw new ControlException(
             published.Outcome switch
             {
-                RestoreMoveStatus.Collision => ControlExit.Refused,
-                RestoreMoveStatus.NoSpace => ControlExit.NoSpace,
-                _ => ControlExit.Failure,
+                RestoreMoveStatus.Collision => CommandExitCode.Refused,
+                RestoreMoveStatus.NoSpace => CommandExitCode.NoSpace,
+                _ => CommandExitCode.Failure,
             },
             published.Outcome switch
             {
@@ -73,7 +73,7 @@ internal sealed class RestorePipeline(
         var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
         if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
         throw new ControlException(
-            ControlExit.NoSpace, "no-space",
+            CommandExitCode.NoSpace, "no-space",
             $"{selection.Content.Entry.Model} needs {ByteSize.Format(selection.Bytes)}, but {folder} has " +
             $"{ByteSize.Format(free)} free; free some space or restore to another volume");
     }
@@ -91,7 +91,7 @@ internal sealed class RestorePipeline(
         fetched += selection.Bytes == 0 ? 0 : await fetch(selection, staging);
         if (await FindFirstFaultAsync(selection, staging) is not { } bad) return fetched;
         throw new ControlException(
-            ControlExit.VerificationFailed, "verification-failed",
+            CommandExitCode.VerificationFailed, "verification-failed",
             $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
             $"no files were restored, and the downloaded data is in {staging.Folder}");
     }

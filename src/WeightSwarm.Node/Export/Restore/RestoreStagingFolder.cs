@@ -58,13 +58,13 @@ internal sealed class RestoreStagingFolder : IDisposable
         catch (IOException e) when (DiskErrorClassifier.IsLocked(e))
         {
             throw new ControlException(
-                ControlExit.Refused, "busy",
+                CommandExitCode.Refused, "busy",
                 $"another restore of {entry.Model} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsNoSpace(e))
         {
             throw new ControlException(
-                ControlExit.Failure, "not-writable",
+                CommandExitCode.Failure, "not-writable",
                 $"cannot write to {target}: {e.Message}; choose another folder");
         }
     }
@@ -118,7 +118,7 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
     public ControlException CreateWriteError(string path, string cause, bool isNoSpace) => new(
-        isNoSpace ? ControlExit.NoSpace : ControlExit.Failure, isNoSpace ? "no-space" : "disk",
+        isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? "no-space" : "disk",
         $"{_entry.Model}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
 

@@ -18,7 +18,7 @@ internal static class RestoreTargetFolderCheck
     {
         if (File.Exists(folder))
             throw new ControlException(
-                ControlExit.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
+                CommandExitCode.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
         var files = selection.Content.Manifest.Files;
         var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
         if (present.Length == 0) return new HashSet<int>();
@@ -50,12 +50,12 @@ internal static class RestoreTargetFolderCheck
         }
         if (error == LinuxFiles.NotFound) return false;
         throw new ControlException(
-            ControlExit.Refused, "exists",
+            CommandExitCode.Refused, "exists",
             $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
     }
 
     private static ControlException CreateExistsError(string path, string how) => new(
-        ControlExit.Refused, "exists",
+        CommandExitCode.Refused, "exists",
         $"{path} exists {how}, and will not be overwritten; move it away, or restore into another folder");
 
     private sealed class SynchronousProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>

@@ -24,7 +24,7 @@ internal sealed class StagedPieceWriter(
 
     /// <summary>Writes bytes at an offset within a piece of a file.</summary>
     /// <exception cref="ControlException">The volume is full or faulty.</exception>
-    public void Write(MetainfoFile file, int piece, long offset, ReadOnlySpan<byte> bytes)
+    public void Write(MetainfoFileEntry file, int piece, long offset, ReadOnlySpan<byte> bytes)
     {
         var path = Path.Combine(Root, file.Path);
         try
@@ -42,7 +42,7 @@ internal sealed class StagedPieceWriter(
     /// <summary>Hashes the data of an earlier run that left no record of its pieces.</summary>
     private void HashStaged(bool[] staged, CancellationToken cancellation)
     {
-        var folder = new PieceSourceFolder(Root, ModelDiskLayout.CreateUncut(_metainfo));
+        var folder = new LocalPieceSource(Root, ModelDiskLayout.CreateUncut(_metainfo));
         var (buffer, done, total) = (new byte[_metainfo.PieceLength], 0L, selection.Bytes);
         foreach (var file in selection.Indexes.Select(i => _metainfo.Files[i]))
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))

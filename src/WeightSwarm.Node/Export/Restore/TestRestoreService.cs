@@ -24,13 +24,13 @@ internal sealed class TestRestoreService(
     {
         if (entries.Count == 0)
             throw new ControlException(
-                ControlExit.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
+                CommandExitCode.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new ControlException(
-                ControlExit.NoSpace, "no-space",
+                CommandExitCode.NoSpace, "no-space",
                 $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
                 "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
@@ -46,7 +46,7 @@ internal sealed class TestRestoreService(
     {
         if (!_running.Wait(0, CancellationToken.None))
             throw new ControlException(
-                ControlExit.Refused, "busy", "another test restore is running; wait for it to finish");
+                CommandExitCode.Refused, "busy", "another test restore is running; wait for it to finish");
         try
         {
             RemoveLeftovers();

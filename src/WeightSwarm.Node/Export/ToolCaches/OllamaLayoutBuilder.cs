@@ -59,10 +59,10 @@ public static class OllamaLayoutBuilder
         layers.RemoveAll(layer => layer.Kind == OllamaLayerNames.Config);
         var blobs = layers.Append(config).DistinctBy(layer => layer.Sha256).ToLookup(layer => layer.File is null);
         return new ToolCacheLayout(
-            [.. blobs[false].Select(blob => new ToolCacheFile(blob.File!, OllamaModelStore.GetBlobPath(blob.Sha256)))],
+            [.. blobs[false].Select(blob => new ToolCacheFile(blob.File!, OllamaCacheReader.GetBlobPath(blob.Sha256)))],
             [
                 .. blobs[true].Select(blob => new ToolCacheMetadataFile(
-                    OllamaModelStore.GetBlobPath(blob.Sha256), blob.Text, [blob.Text], IsRequired: true)),
+                    OllamaCacheReader.GetBlobPath(blob.Sha256), blob.Text, [blob.Text], IsRequired: true)),
                 new ToolCacheMetadataFile(
                     name.ManifestPath, BuildManifest(config, layers),
                     [.. layers.Take(isExact ? layers.Count : 1).Select(layer => layer.Sha256)], IsRequired: true),

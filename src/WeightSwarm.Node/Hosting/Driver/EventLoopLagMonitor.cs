@@ -29,6 +29,6 @@ internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
 
     private void ReportLag(long lateMs)
     {
-        if (lateMs >= Timings.Real.LagMs) inbox.Post(new CoreInput.Lagged(lateMs));
+        if (lateMs >= TimingProfile.Real.LagMs) inbox.Post(new CoreInput.EventLoopLagged(lateMs));
     }
 }

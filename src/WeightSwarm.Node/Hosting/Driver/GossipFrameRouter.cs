@@ -49,11 +49,11 @@ internal sealed class GossipFrameRouter(
         if (call.Port is 0 or > IPEndPoint.MaxPort || !Hash256.TryRead(call.Model.Span, out var model)) return;
         // A relayed stream has no address. The caller's record is unverified, so it must not point into this LAN.
         List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await inbox.QueryAsync(
-            core => PeerAddresses.GetTorrentAddresses(core, stream.Peer).Select(endpoint => endpoint.Address)
+            core => PeerAddressReader.GetTorrentAddresses(core, stream.Peer).Select(endpoint => endpoint.Address)
                 .Where(IpAddressPrefix.IsPublic).ToList(),
             CancellationToken.None);
         foreach (var address in addresses)
-            fetches.Post(new ReplicaWorkQueue.PeerCalled(model, new IPEndPoint(address, (int)call.Port)));
+            fetches.Post(new ReplicaWorkQueue.DialBackRequested(model, new IPEndPoint(address, (int)call.Port)));
     }
 
     private void RouteChallenge(GossipStream stream, Challenge challenge)

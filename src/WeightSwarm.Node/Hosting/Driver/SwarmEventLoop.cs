@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
     ReplicaWorkQueue fetches,
-    PreDeletionProofRequester releaseProofs, AuditChallengeSender audits, TimedStorageChallengeSender timed,
+    PreDeletionProofRequester releaseProofs, AuditChallengeSender audits, TimedChallengeSender timed,
     FetchProgressChallengeSender progress, GossipAdmissionControl gate, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {
@@ -57,7 +57,7 @@ internal sealed class SwarmEventLoop(
     /// Returns the minimum interval between timer ticks. Uses the fastest timing profile until the network rules, which
     /// set the profile, are known.
     /// </summary>
-    private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? Timings.Drill).TickMs;
+    private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? TimingProfile.Drill).TickMs;
 
     private SwarmCore? ProcessBatch(SwarmCore? core)
     {
@@ -74,7 +74,7 @@ internal sealed class SwarmEventLoop(
     }
 
     private SwarmCore? Process(
-        SwarmCoreWorkQueue.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
+        SwarmCoreWorkQueue.WorkItem work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
     {
         switch (work)
         {
@@ -89,10 +89,10 @@ internal sealed class SwarmEventLoop(
                 // expired.
                 _hasRecovered |= input.Value is CoreInput.StartupLoadCompleted;
                 _hasUnpublishedHoldings |= _hasRecovered
-                    && input.Value is CoreInput.SlicesHeld or CoreInput.StartupLoadCompleted;
+                    && input.Value is CoreInput.HeldSlicesReported or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
-            case SwarmCoreWorkQueue.Marker marker:
+            case SwarmCoreWorkQueue.BarrierCallback marker:
                 marker.Reached();
                 break;
             case SwarmCoreWorkQueue.Query question:
@@ -100,15 +100,15 @@ internal sealed class SwarmEventLoop(
                 var seen = core;
                 after.Add(() => question.Run(seen));
                 break;
-            case SwarmCoreWorkQueue.StartCore begin:
+            case SwarmCoreWorkQueue.StartCoreRequest begin:
                 _space = null;
                 inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
-            case SwarmCoreWorkQueue.StopCore end:
+            case SwarmCoreWorkQueue.StopCoreRequest end:
                 foreach (var record in core is null ? [] : end.LastRecords(core))
-                    outputs.AddRange(core!.Handle(new CoreInput.Publish(record), clock.Now));
+                    outputs.AddRange(core!.Handle(new CoreInput.RecordPublishRequested(record), clock.Now));
                 after.Add(end.Done.SetResult);
                 return null;
         }
@@ -116,7 +116,8 @@ internal sealed class SwarmEventLoop(
     }
 
     private static bool ChangesCatalogue(CoreOutput output) =>
-        output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
+        output is CoreOutput.SaveRecordRequest save
+        && save.Record.Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal;
 
     /// <summary>Drops unchanged free-space reports (one a second) so the protocol state machine can sleep.</summary>
     private bool IsChanged(CoreInput input)
@@ -156,11 +157,13 @@ internal sealed class SwarmEventLoop(
     private void Persist(List<CoreOutput> outputs)
     {
         // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
-        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCache>().Select(save => save.Marks)]);
+        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheRecencyRequest>().Select(save => save.Marks)]);
         // Claims are short-lived and are made again after a restart, so they are not stored.
-        var accepted = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
+        var accepted =
+            outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
             .ToList();
-        var forgotten = outputs.OfType<CoreOutput.Forget>().Select(f => f.Record).Where(r => r.Kind != RecordKind.Claim)
+        var forgotten = outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record)
+            .Where(r => r.Kind != RecordKind.Claim)
             .ToList();
         if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetRegister));
         if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
@@ -175,10 +178,11 @@ internal sealed class SwarmEventLoop(
         store.Reputation.RecordContact(
             accepted.Where(r => r.Kind == RecordKind.Node).Select(r => r.Author).Concat(renewed), clock.Now.UnixMs);
         store.Reputation.RecordReached(outputs.OfType<CoreOutput.PeerReached>().Select(r => r.Peer), clock.Now.UnixMs);
-        if (outputs.OfType<CoreOutput.AnchorsChanged>().LastOrDefault() is { } anchors)
+        if (outputs.OfType<CoreOutput.AnchorPeersChanged>().LastOrDefault() is { } anchors)
             store.Peers.SaveAnchors(anchors.Anchors);
-        store.Audits.Save(outputs.OfType<CoreOutput.SaveAudits>());
-        foreach (var ban in outputs.OfType<CoreOutput.Ban>()) store.Reputation.SaveBan(ban.Details, clock.Now);
+        store.Audits.Save(outputs.OfType<CoreOutput.SaveAuditHistoryRequest>());
+        foreach (var ban in outputs.OfType<CoreOutput.BanPeerRequest>())
+            store.Reputation.SaveBan(ban.Details, clock.Now);
     }
 
     /// <summary>
@@ -197,20 +201,20 @@ internal sealed class SwarmEventLoop(
     {
         switch (output)
         {
-            case CoreOutput.Send send: sessions.Send(send.Session, send.Frame); break;
-            case CoreOutput.Dial dial: sessions.Dial(dial.Address, dial.Peer); break;
-            case CoreOutput.DialBack dialBack: sessions.DialBack(dialBack); break;
-            case CoreOutput.Close close: sessions.Close(close.Session, close.Reason); break;
-            case CoreOutput.Ban ban: gate.AddBan(ban.Details); break;
-            case CoreOutput.Content content: router.Route(content.Session, content.Frame); break;
-            case CoreOutput.StartFetch start: fetches.Start(start.Model, start.Slice); break;
-            case CoreOutput.StopFetch stop: fetches.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.RequestProof request: releaseProofs.Enqueue(request); break;
-            case CoreOutput.RequestAudit request: audits.Enqueue(request); break;
-            case CoreOutput.RequestTimedHash request: timed.Enqueue(request); break;
-            case CoreOutput.RequestProgressProof request: progress.Enqueue(request); break;
-            case CoreOutput.MoveToTrash release: fetches.MoveToTrash(release); break;
-            case CoreOutput.Evict evict: fetches.Evict(evict.Model, evict.Slice); break;
+            case CoreOutput.SendFrameRequest send: sessions.Send(send.Session, send.Frame); break;
+            case CoreOutput.DialPeerRequest dial: sessions.Dial(dial.Address, dial.Peer); break;
+            case CoreOutput.DialBackRequest dialBack: sessions.DialBack(dialBack); break;
+            case CoreOutput.CloseSessionRequest close: sessions.Close(close.Session, close.Reason); break;
+            case CoreOutput.BanPeerRequest ban: gate.AddBan(ban.Details); break;
+            case CoreOutput.ContentFrameReceived content: router.Route(content.Session, content.Frame); break;
+            case CoreOutput.StartFetchRequest start: fetches.Start(start.Model, start.Slice); break;
+            case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
+            case CoreOutput.PossessionChallengeRequest request: releaseProofs.Enqueue(request); break;
+            case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
+            case CoreOutput.TimedChallengeRequest request: timed.Enqueue(request); break;
+            case CoreOutput.FetchProgressChallengeRequest request: progress.Enqueue(request); break;
+            case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
+            case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed record AddModelPlan(
     /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
     /// the folder.
     /// </summary>
-    public CommitCoverage Extent { get; init; }
+    public GitCommitFileCoverage Extent { get; init; }
 
     /// <summary>The commit's branches and tags and the model's former name, from Hugging Face or its cache.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
@@ -58,7 +58,7 @@ internal sealed record AddModelPlan(
         if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
         var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
         List<string> notes =
-            [.. IncludeExcludeCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
+            [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileNotes.WarnOfKeptSecrets(scan));
         // The daemon's own downloads are in a donation, and were verified when they finished.
         if (request.Donation is null) notes.AddRange(PartialReplicaImportGuard.Run(scan, request.Force));
@@ -72,7 +72,7 @@ internal sealed record AddModelPlan(
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
-            Aliases = request.HubModel?.Aliases ?? (extent == CommitCoverage.Unknown
+            Aliases = request.HubModel?.Aliases ?? (extent == GitCommitFileCoverage.Unknown
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Choice = choice,
@@ -107,18 +107,19 @@ internal sealed record AddModelPlan(
     /// Chooses the model's revision, preferring one given by the user. A revision detected from the folder is used only
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
-    private static (string Revision, CommitCoverage Extent) ChooseRevision(
+    private static (string Revision, GitCommitFileCoverage Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan)
     {
-        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, CommitCoverage.Unknown);
-        if (request.Name.Length > 0) return (request.Revision.Length > 0 ? source.Commit : "", CommitCoverage.Unknown);
+        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, GitCommitFileCoverage.Unknown);
+        if (request.Name.Length > 0)
+            return (request.Revision.Length > 0 ? source.Commit : "", GitCommitFileCoverage.Unknown);
         var commit = source.Commit.Length > 0
             ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
-        if (commit is null) return ("", CommitCoverage.Unknown);
+        if (commit is null) return ("", GitCommitFileCoverage.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
-            return (revision, revision == commit ? CommitCoverage.Commit : CommitCoverage.Selection);
-        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? CommitCoverage.Unconfirmed
-            : scan.HasAll(paths) ? CommitCoverage.Commit : CommitCoverage.Selection);
+            return (revision, revision == commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection);
+        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? GitCommitFileCoverage.Unconfirmed
+            : scan.HasAll(paths) ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection);
     }
 
     internal static string ParseLicence(string text)
@@ -160,13 +161,13 @@ internal sealed record AddModelPlan(
         $"--name to add them all");
 
     private static ControlException CreateUsageError(string code, string message) =>
-        new(ControlExit.Usage, code, message);
+        new(CommandExitCode.Usage, code, message);
 
     private static ControlException CreateScanError(FolderScanResult scan) => scan.Outcome switch
     {
-        FolderScanOutcome.Missing => new ControlException(ControlExit.NotFound, "no-such-path", scan.Reason),
-        FolderScanOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", scan.Reason),
-        FolderScanOutcome.Empty => new ControlException(ControlExit.Usage, "empty", scan.Reason),
-        _ => new ControlException(ControlExit.Usage, "unsuitable", scan.Reason),
+        FolderScanOutcome.Missing => new ControlException(CommandExitCode.NotFound, "no-such-path", scan.Reason),
+        FolderScanOutcome.Unreadable => new ControlException(CommandExitCode.Failure, "unreadable", scan.Reason),
+        FolderScanOutcome.Empty => new ControlException(CommandExitCode.Usage, "empty", scan.Reason),
+        _ => new ControlException(CommandExitCode.Usage, "unsuitable", scan.Reason),
     };
 }

@@ -41,7 +41,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
     {
         var named = candidates.Named;
-        foreach (var entry in candidates.Named.Where(entry => entry.Extent != CommitCoverage.Commit).Take(MaxCompared))
+        foreach (var entry in candidates.Named.Where(entry => entry.Extent != GitCommitFileCoverage.Commit)
+            .Take(MaxCompared))
         {
             if (await GetContentAsync(entry, cancellation) is not ({ } content, _)) continue;
             var sizes = content.Manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
@@ -59,8 +60,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
     {
-        ImmutableArray<InPlaceFileStamp> files = [.. scan.Files.Select(file => file.InPlace)];
-        ImmutableArray<InPlaceFileStamp> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
+        ImmutableArray<UserFileFingerprint> files = [.. scan.Files.Select(file => file.InPlace)];
+        ImmutableArray<UserFileFingerprint> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
         var local = store.Models.List().FirstOrDefault(m => m.InPlace &&
             m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
             served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
@@ -140,13 +141,13 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         var difference = await DescribeClosestAsync(named, differences, cancellation)
             ?? $"{request.Name}, whose file list is not available from any reachable node";
         return new ControlException(
-            ControlExit.VerificationFailed, "differs",
+            CommandExitCode.VerificationFailed, "differs",
             $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy of " +
             $"that model (or add them as another --revision, with its --licence)");
     }
 
     public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(
-        ControlExit.Usage, "no-licence",
+        CommandExitCode.Usage, "no-licence",
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
             "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));

@@ -29,7 +29,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
             if (FileChangeStamp.Read(real) is not { } now
                 || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
                 throw new ControlException(
-                    ControlExit.VerificationFailed, "changed",
+                    CommandExitCode.VerificationFailed, "changed",
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
             if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
@@ -59,7 +59,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
 
     private static ControlException CreateRejection(
         string code, ScannedFile file, string real, string problem, string remedy) =>
-        new(ControlExit.Refused, code,
+        new(CommandExitCode.Refused, code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
             $"published: leave it out with --exclude {ShellQuoting.Quote(file.Path)}, or {remedy}");
 }

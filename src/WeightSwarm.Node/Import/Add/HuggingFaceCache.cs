@@ -105,7 +105,7 @@ internal static class HuggingFaceCache
     {
         if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
             throw new ControlException(
-                ControlExit.VerificationFailed, "unfinished",
+                CommandExitCode.VerificationFailed, "unfinished",
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
                 "again, or delete that file if you do not need it");
     }
@@ -149,9 +149,9 @@ internal static class HuggingFaceCache
         if (matches is [var one]) return one;
         throw commits.Count == 0
             ? new ControlException(
-                ControlExit.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
+                CommandExitCode.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
             : new ControlException(
-                ControlExit.Usage, "several-revisions",
+                CommandExitCode.Usage, "several-revisions",
                 $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }

@@ -40,7 +40,7 @@ internal static class LicenceDetector
     }
 
     private static string? FromLicenceFiles(List<string> paths) =>
-        AccompanyingFiles.CoverOnlyCode(paths.Select(path => Path.GetFileName(path)))
+        CompanionFileFinder.CoverOnlyCode(paths.Select(path => Path.GetFileName(path)))
             ? null : LicenceTextDetector.IdentifyAll(paths.Select(ReadText));
 
     private static string ReadText(string path) =>
@@ -50,7 +50,7 @@ internal static class LicenceDetector
     {
         try
         {
-            return [.. Directory.EnumerateFiles(folder).Where(p => AccompanyingFiles.IsLicence(Path.GetFileName(p)))];
+            return [.. Directory.EnumerateFiles(folder).Where(p => CompanionFileFinder.IsLicence(Path.GetFileName(p)))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

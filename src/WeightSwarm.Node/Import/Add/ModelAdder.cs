@@ -43,7 +43,7 @@ internal sealed record AddModelRequest(
     /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
     /// If unknown, it is detected from the folder.
     /// </summary>
-    public CommitCoverage Extent { get; init; }
+    public GitCommitFileCoverage Extent { get; init; }
 
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     public HuggingFaceModel? HubModel { get; init; }
@@ -91,10 +91,10 @@ internal sealed record AddModelResult(
 internal sealed class ModelAdder(
     NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
     ModelMetadataProvider contents,
-    DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
+    WebSeedRegistry origins, SigningKeySelector keys, CatalogueService catalogue,
     ModelProposalService proposals, FilePublishPermissionCheck guard, Clock clock)
 {
-    private readonly FolderStillChangingCheck _changeCheck = new(clock);
+    private readonly WriteInProgressCheck _changeCheck = new(clock);
     private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
     private readonly GitCommitProofBuilder _proofs = new(store.Content, clock);
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
@@ -147,8 +147,8 @@ internal sealed class ModelAdder(
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
         // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
-        if (request.Extent != CommitCoverage.Unknown) return candidates with { Named = [] };
-        return plan.Extent == CommitCoverage.Unknown
+        if (request.Extent != GitCommitFileCoverage.Unknown) return candidates with { Named = [] };
+        return plan.Extent == GitCommitFileCoverage.Unknown
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
@@ -186,7 +186,7 @@ internal sealed class ModelAdder(
     {
         var (request, scan) = (add.Request, add.Scan);
         // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
-        if (request.Donation is null) FolderStillChangingCheck.CheckWriters(scan);
+        if (request.Donation is null) WriteInProgressCheck.CheckWriters(scan);
         add.Phase("inspecting");
         var force = request.Force || !add.Candidates.SameSize.IsEmpty;
         var facts = await Task.Run(
@@ -239,13 +239,13 @@ internal sealed class ModelAdder(
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var extent = request.Extent != CommitCoverage.Unknown ? request.Extent : add.Plan.Extent;
+        var extent = request.Extent != GitCommitFileCoverage.Unknown ? request.Extent : add.Plan.Extent;
         entry = entry with { Facts = facts.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
         entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
                 .Select(other => $"the former name {other} is ignored: it is outside this curator's scope"));
-        if (extent == CommitCoverage.Unconfirmed)
+        if (extent == GitCommitFileCoverage.Unconfirmed)
             notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
@@ -344,7 +344,7 @@ internal sealed class ModelAdder(
     private string ParseOrigin(AddModelRequest request)
     {
         if (request.Origin.Length == 0) return "";
-        var origin = Origin.Parse(request.Origin, out var fault);
+        var origin = WebSeedUrl.Parse(request.Origin, out var fault);
         return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
             : throw CreateUsageError(
                 "bad-origin",
@@ -389,7 +389,7 @@ internal sealed class ModelAdder(
             model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
         StoreMetadata(model);
         var (content, problem) = await _matcher.GetContentAsync(entry, cancellation);
-        if (content is null) throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem);
+        if (content is null) throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem);
         await HoldAsync(content, request, root, model);
     }
 
@@ -446,13 +446,13 @@ internal sealed class ModelAdder(
     }
 
     private static ControlException CreateUsageError(string code, string message) =>
-        new(ControlExit.Usage, code, message);
+        new(CommandExitCode.Usage, code, message);
 
     private static ControlException CreateHashError(ModelHashResult hashed) => hashed.Outcome switch
     {
-        ModelHashStatus.Changed => new ControlException(ControlExit.VerificationFailed, "changed", hashed.Reason),
-        ModelHashStatus.Unreadable => new ControlException(ControlExit.Failure, "unreadable", hashed.Reason),
-        _ => new ControlException(ControlExit.Usage, "unsuitable", hashed.Reason),
+        ModelHashStatus.Changed => new ControlException(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
+        ModelHashStatus.Unreadable => new ControlException(CommandExitCode.Failure, "unreadable", hashed.Reason),
+        _ => new ControlException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
     };
 
     /// <summary>The state of a running <c>add</c>, once the folder is scanned and the model's name is known.</summary>

@@ -24,7 +24,7 @@ internal static partial class ModelNameDetector
     /// <summary>Returns ORG/MODEL, or an empty string if it cannot be detected.</summary>
     public static string Detect(string folder)
     {
-        if (ModelScopeCache.FindName(folder) is { } cached) return cached;
+        if (ModelScopeHubCache.FindName(folder) is { } cached) return cached;
         if (GitCloneReader.ReadRemote(folder) is { } remote
             && ValidateName(ModelReference.Parse(remote).Name) is { } cloned)
             return cloned;

@@ -22,7 +22,7 @@ internal static class PartialReplicaImportGuard
         var paths = scan.Files.Select(file => ModelLocation.Resolve(file.FullPath)).ToList();
         if (ListFolders(paths).Select(FindDonated).FirstOrDefault(found => found is not null) is { } donated)
             throw new ControlException(
-                ControlExit.Refused, "donated-files",
+                CommandExitCode.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
                 $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellQuoting.Quote(donated))}");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
@@ -62,7 +62,7 @@ internal static class PartialReplicaImportGuard
     }
 
     private static ControlException CreateSuspectError(string path) => new(
-        ControlExit.Refused, "donated-files",
+        CommandExitCode.Refused, "donated-files",
         $"'{path}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
         $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
 

@@ -14,7 +14,7 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
 /// <param name="Path">Absolute path.</param>
-public sealed record ExternalToolModelFolder(string Tool, string Path)
+public sealed record ToolCacheFolder(string Tool, string Path)
 {
     /// <summary>LM Studio's model folder, resolved, if it is this folder or overlaps it; otherwise empty.</summary>
     internal string LmStudioRoot { get; init; } = "";
@@ -26,7 +26,7 @@ public sealed record ExternalToolModelFolder(string Tool, string Path)
 public sealed record DiscoveredModel
 {
     /// <summary>The program's model folder in which this model was found.</summary>
-    public required ExternalToolModelFolder Store { get; init; }
+    public required ToolCacheFolder Store { get; init; }
 
     /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>
     public required string Name { get; init; }
@@ -101,7 +101,7 @@ public sealed record DiscoveredModel
             IsPlain = false,
             IsCompleteCommit = false,
             Revision = GitCommitProofVerifier.GetCommitId(Revision) is { } commit
-                ? PartialCommitRevisionNamer.GetRevision(commit, files.Select(file => file.Path)) : "",
+                ? FileSubsetRevisionNamer.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
 }

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// </summary>
 internal sealed class DiscoveredModelSharer(
     ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelSharer parts, NodeStore store, StateFolder state,
-    CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 

@@ -11,14 +11,14 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>Whether a local model is known not to be public, and its licence on Hugging Face.</summary>
 /// <param name="PrivateReason">Why the model is not public, as a phrase to follow its name; may be empty.</param>
 /// <param name="Licence">The SPDX identifier that Hugging Face gives for the model's commit; may be empty.</param>
-internal sealed record ModelAccess(string PrivateReason = "", string Licence = "");
+internal sealed record ModelPrivacyResult(string PrivateReason = "", string Licence = "");
 
 /// <summary>
 /// Finds the models known not to be public: those from a private network that this node used to belong to, and private
 /// or gated Hugging Face repositories. Also fetches the licence of a commit that was cached without its model card.
 /// </summary>
 internal sealed class KnownPrivateModelCheck(
-    NodeStore store, DaemonOptions options, DownloadOriginTracker origins, LocalHttpPort web, Clock clock)
+    NodeStore store, DaemonOptions options, WebSeedRegistry origins, HttpServerPorts web, Clock clock)
 {
     private const int MaxParallel = 8;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
@@ -27,7 +27,7 @@ internal sealed class KnownPrivateModelCheck(
     /// Checks each model; null models are skipped. Without a token a private repository looks deleted, so Hugging Face
     /// is then queried only for the models that need a licence.
     /// </summary>
-    public async Task<ModelAccess[]> CheckAsync(
+    public async Task<ModelPrivacyResult[]> CheckAsync(
         IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,
         CancellationToken cancellation)
     {
@@ -36,7 +36,7 @@ internal sealed class KnownPrivateModelCheck(
             .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == CatalogueSubmissionRestriction.Private)
             .ToList();
         var results = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
-            ? new ModelAccess("comes from a private network") : new ModelAccess()).ToArray();
+            ? new ModelPrivacyResult("comes from a private network") : new ModelPrivacyResult()).ToArray();
         // Licences are a convenience, so on a machine that is offline they share one timeout.
         using var licenceTimeout = new CancellationTokenSource(_timeout, clock.Time);
         await Parallel.ForAsync(
@@ -62,23 +62,24 @@ internal sealed class KnownPrivateModelCheck(
     private static bool IsFromHub(DiscoveredModel model) =>
         model.Source.Length == 0 || PrivateModelDetector.IsPublicHost(model.Source.Split('/')[0]);
 
-    private async Task<ModelAccess> QueryHubAsync(
+    private async Task<ModelPrivacyResult> QueryHubAsync(
         string name, string? commit, SurveyRequest request, CancellationToken timeout, CancellationToken cancellation)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation);
-        var access = new ModelAccess();
+        var access = new ModelPrivacyResult();
         try
         {
             var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, web.Number);
             var network = request.Proxy is { } proxy
-                ? options.WithCallerProxy(new ProxyVariables(proxy.Https, proxy.Http, proxy.NoProxy)) : options;
+                ? options.WithCallerProxy(new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy))
+                : options;
             using var client =
                 new HuggingFaceClient(choice, choice.FilterToken(request.Token), network, () => origins.Timings, clock)
                 {
                     MaxAttempts = 1,
                 };
             var model = await ReadAsync("");
-            if (model.IsGated) access = new ModelAccess("is gated on Hugging Face");
+            if (model.IsGated) access = new ModelPrivacyResult("is gated on Hugging Face");
             if (commit is null) return access;
             // The licence may have changed since the cached commit.
             if (model.Commit != commit) model = await ReadAsync(commit);
@@ -94,7 +95,7 @@ internal sealed class KnownPrivateModelCheck(
         }
         catch (ControlException e)
         {
-            return e.Code == "private" ? new ModelAccess("is a private repository on Hugging Face") : access;
+            return e.Code == "private" ? new ModelPrivacyResult("is a private repository on Hugging Face") : access;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

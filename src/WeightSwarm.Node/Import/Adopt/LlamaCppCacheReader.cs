@@ -19,16 +19,16 @@ internal static class LlamaCppCacheReader
 
     /// <param name="Model">ORG/MODEL; empty if unknown.</param>
     /// <param name="File">Path within the model.</param>
-    private sealed record Name(string Model, string File);
+    private sealed record ModelAndFileName(string Model, string File);
 
-    private sealed record CachedFile(string FullPath, Name Name);
+    private sealed record CachedFile(string FullPath, ModelAndFileName Name);
 
     public static bool IsCache(string folder) => Directory.EnumerateFiles(folder).Any(file =>
         Path.GetFileName(file).StartsWith(ManifestPrefix, StringComparison.Ordinal)
         || Array.Exists(_suffixes, suffix => file.EndsWith(suffix, StringComparison.Ordinal)));
 
     /// <summary>Reads a cache's models. A model is one file or a set of shards, plus its image projector.</summary>
-    public static IEnumerable<DiscoveredModel> Read(ExternalToolModelFolder store, string folder)
+    public static IEnumerable<DiscoveredModel> Read(ToolCacheFolder store, string folder)
     {
         var names = Directory.EnumerateFiles(folder, ManifestPrefix + "*").SelectMany(ReadManifest)
             .DistinctBy(listed => listed.Flat).ToDictionary(listed => listed.Flat, listed => listed.Name);
@@ -47,7 +47,7 @@ internal static class LlamaCppCacheReader
     private static bool IsProjector(CachedFile file) =>
         Path.GetFileName(file.Name.File).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
 
-    private static DiscoveredModel Read(ExternalToolModelFolder store, string model, ImmutableArray<CachedFile> set)
+    private static DiscoveredModel Read(ToolCacheFolder store, string model, ImmutableArray<CachedFile> set)
     {
         var present = set.Where(file => File.Exists(file.FullPath)).ToList();
         return new DiscoveredModel
@@ -72,7 +72,7 @@ internal static class LlamaCppCacheReader
     }
 
     /// <summary>Recovers the model and file name, which ORG_MODEL_FILE alone leaves ambiguous.</summary>
-    private static Name ResolveName(string path, Dictionary<string, Name> listed)
+    private static ModelAndFileName ResolveName(string path, Dictionary<string, ModelAndFileName> listed)
     {
         var flat = Path.GetFileName(path);
         if (listed.TryGetValue(flat, out var name)) return name;
@@ -80,11 +80,11 @@ internal static class LlamaCppCacheReader
             return first with { File = ShardFileName.Parse(first.File)?.GetSiblingPath(shard.Number) ?? flat };
         if (GetString(ReadJson(path + ".json"), "url") is { Length: > 0 } url
             && ModelName.Parse(ModelReference.Parse(url).Name, out _) is { } address)
-            return new Name(address.ToString(), url[(url.LastIndexOf('/') + 1)..]);
-        return new Name("", flat);
+            return new ModelAndFileName(address.ToString(), url[(url.LastIndexOf('/') + 1)..]);
+        return new ModelAndFileName("", flat);
     }
 
-    private static IEnumerable<(string Flat, Name Name)> ReadManifest(string manifest)
+    private static IEnumerable<(string Flat, ModelAndFileName Name)> ReadManifest(string manifest)
     {
         var parts = Path.GetFileNameWithoutExtension(manifest)[ManifestPrefix.Length..].Split('=')[..^1];
         // Organisation names rarely contain '_'.
@@ -94,7 +94,8 @@ internal static class LlamaCppCacheReader
             if (ReadJson(manifest) is { ValueKind: JsonValueKind.Object } json
                 && json.TryGetProperty(kind, out var file)
                 && GetString(file, "rfilename") is { Length: > 0 } path && ModelPath.Validate(path) is null)
-                yield return ($"{string.Join('_', model)}_{Path.GetFileName(path)}", new Name(name.ToString(), path));
+                yield return ($"{string.Join('_', model)}_{Path.GetFileName(path)}",
+                    new ModelAndFileName(name.ToString(), path));
     }
 
     private static string ReadEtagHash(string path)

@@ -81,7 +81,7 @@ internal sealed class LocalModelCatalogueMatcher(
         CancellationToken timeoutToken, CancellationToken cancellation)
     {
         var same = FindSameCommit(model, catalogue)?.Entry;
-        if (same is { Extent: CommitCoverage.Commit } && model.IsCompleteCommit) return new Match(same);
+        if (same is { Extent: GitCommitFileCoverage.Commit } && model.IsCompleteCommit) return new Match(same);
         try
         {
             // Without a manifest no holder is reachable, and this may be the last copy.

@@ -6,11 +6,11 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>
 /// A program's model folder that was searched. The problem is empty if the folder was read or does not exist.
 /// </summary>
-public sealed record SearchedModelFolder(ExternalToolModelFolder Store, string Problem);
+public sealed record SearchedToolCache(ToolCacheFolder Store, string Problem);
 
 /// <summary>The models found on this machine, folder by folder, and every folder that was searched.</summary>
 public sealed record LocalModelSearchResult(
-    ImmutableArray<DiscoveredModel> Models, ImmutableArray<SearchedModelFolder> Stores);
+    ImmutableArray<DiscoveredModel> Models, ImmutableArray<SearchedToolCache> Stores);
 
 /// <summary>
 /// Finds the models that programs store on this machine. Only lists folders and reads small files and weight headers;
@@ -20,16 +20,16 @@ public static class LocalModelSearch
 {
     /// <summary>Searches the given model folders. One that is reachable by several paths is searched once.</summary>
     public static LocalModelSearchResult Run(
-        IReadOnlyCollection<ExternalToolModelFolder> stores, CancellationToken cancellation = default)
+        IReadOnlyCollection<ToolCacheFolder> stores, CancellationToken cancellation = default)
     {
         var models = ImmutableArray.CreateBuilder<DiscoveredModel>();
-        var searched = ImmutableArray.CreateBuilder<SearchedModelFolder>();
+        var searched = ImmutableArray.CreateBuilder<SearchedToolCache>();
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var store in stores.Select(store => store with { LmStudioRoot = FindLmStudioRoot(store, stores) }))
         {
             if (!seen.Add(ModelLocation.Resolve(store.Path))) continue;
             var problem = GetReadError(store.Path);
-            searched.Add(new SearchedModelFolder(store, problem));
+            searched.Add(new SearchedToolCache(store, problem));
             if (problem.Length > 0 || !Path.Exists(store.Path)) continue;
             foreach (var model in ModelFolderSearch.FindModels(store, cancellation))
                 if (seen.Add($"{ModelLocation.Resolve(model.Path)}\n{model.Name}"))
@@ -39,10 +39,10 @@ public static class LocalModelSearch
     }
 
     // A folder that the user gives may be, contain or be inside LM Studio's.
-    private static string FindLmStudioRoot(ExternalToolModelFolder store, IEnumerable<ExternalToolModelFolder> stores)
+    private static string FindLmStudioRoot(ToolCacheFolder store, IEnumerable<ToolCacheFolder> stores)
     {
         var own = ModelLocation.Resolve(store.Path).TrimEnd('/') + "/";
-        return stores.Where(other => other.Tool == KnownModelFolders.LmStudio)
+        return stores.Where(other => other.Tool == KnownToolCaches.LmStudio)
             .Select(other => ModelLocation.Resolve(other.Path))
             .FirstOrDefault(root => own.StartsWith(root + "/", StringComparison.Ordinal)
                 || root.StartsWith(own, StringComparison.Ordinal)) ?? "";

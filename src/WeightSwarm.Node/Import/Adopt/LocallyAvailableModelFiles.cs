@@ -31,7 +31,7 @@ internal sealed record LocallyAvailableModelFiles(
         var skipsOllamasFiles = model.Source.Length > 0 && Entry.Source.Length == 0;
         var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
         return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
-            .Where(file => !skipsOllamasFiles || !OllamaModelStore.IsMetadata(file))
+            .Where(file => !skipsOllamasFiles || !OllamaCacheReader.IsMetadata(file))
             .All(file => file.Sha256.Length == 0 ? !needsHashes && Files.ContainsKey(file.Path)
                 : isOtherCommit ? Files.GetValueOrDefault(file.Path)?.Sha256 == file.Sha256
                 : hashes.Contains(file.Sha256));

@@ -14,17 +14,18 @@ internal static class ModelFolderReader
     private const int MaxHashedBytes = 16 << 20;
 
     /// <summary>Reads the model in a folder or file. If it is incomplete or unreadable, the result says why.</summary>
-    public static DiscoveredModel Read(ExternalToolModelFolder store, string path, CancellationToken cancellation)
+    public static DiscoveredModel Read(ToolCacheFolder store, string path, CancellationToken cancellation)
     {
         var found = new DiscoveredModel { Store = store, Name = "", Path = path };
         try
         {
             var source = ModelLocation.FindAll(path, "")[0];
-            var fromModelScope = ModelScopeCache.FindName(source.Path);
+            var fromModelScope = ModelScopeHubCache.FindName(source.Path);
             var name = fromModelScope ?? ModelName.Parse(source.Name, out _)?.ToString()
                 ?? LmStudioFolders.FindName(store.LmStudioRoot, source.Path) ?? "";
             found = found with { Name = name, Revision = source.Commit };
-            if (fromModelScope is not null && ModelScopeCache.ListUnfinished(source.Path).ToList() is [_, ..] partial)
+            if (fromModelScope is not null
+                && ModelScopeHubCache.ListUnfinished(source.Path).ToList() is [_, ..] partial)
                 return found with { Missing = [.. partial], HasWeights = true };
             if (ListBrokenLinks(path) is { Length: > 0 } broken)
                 return found with { Missing = broken, HasWeights = true };
@@ -33,7 +34,7 @@ internal static class ModelFolderReader
             return found with
             {
                 Revision = plan.Revision,
-                IsCompleteCommit = plan.Extent == CommitCoverage.Commit,
+                IsCompleteCommit = plan.Extent == GitCommitFileCoverage.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
                 Files = ListFiles(plan.Scan, source.Commit),

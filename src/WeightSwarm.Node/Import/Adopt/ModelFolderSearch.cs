@@ -16,13 +16,13 @@ internal static class ModelFolderSearch
 
     /// <summary>Lists the models in path order. Skips folder links, hidden folders and anything unreadable.</summary>
     public static IEnumerable<DiscoveredModel> FindModels(
-        ExternalToolModelFolder store, CancellationToken cancellation) =>
+        ToolCacheFolder store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
             ? SearchFolder(store, store.Path, 0, cancellation)
             : [ModelFolderReader.Read(store, store.Path, cancellation)];
 
     private static IEnumerable<DiscoveredModel> SearchFolder(
-        ExternalToolModelFolder store, string folder, int depth, CancellationToken cancellation)
+        ToolCacheFolder store, string folder, int depth, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         if (ListOrEmpty(() => ReadProgramStore(store, folder, cancellation)) is { Count: > 0 } stored) return stored;
@@ -30,7 +30,7 @@ internal static class ModelFolderSearch
         var folders = ListOrEmpty(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
         var weights = files.Where(WeightFileNames.IsWeightFile).ToList();
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
-        var isRoot = names.Contains("model_index.json") || ModelScopeCache.FindName(folder) is not null;
+        var isRoot = names.Contains("model_index.json") || ModelScopeHubCache.FindName(folder) is not null;
         var isSingleModel = isRoot || weights.Count > 0 && (
             names.Intersect(_modelMarkers, StringComparer.OrdinalIgnoreCase).Any()
             // A folder of shards is one model; any other loose weight file is a separate model.
@@ -40,15 +40,15 @@ internal static class ModelFolderSearch
         if (isSingleModel) return [ModelFolderReader.Read(store, folder, cancellation)];
         return weights.Select(file => ModelFolderReader.Read(store, file, cancellation)).Concat(folders
             .Where(subfolder => depth < MaxDepth && Path.GetFileName(subfolder)[0] != '.')
-            .Where(subfolder => store.Tool != KnownModelFolders.ModelScope || Path.GetFileName(subfolder) != "datasets")
+            .Where(subfolder => store.Tool != KnownToolCaches.ModelScope || Path.GetFileName(subfolder) != "datasets")
             .Where(subfolder => new DirectoryInfo(subfolder).LinkTarget is null)
             .SelectMany(subfolder => SearchFolder(store, subfolder, depth + 1, cancellation)));
     }
 
     private static IEnumerable<DiscoveredModel> ReadProgramStore(
-        ExternalToolModelFolder store, string folder, CancellationToken cancellation)
+        ToolCacheFolder store, string folder, CancellationToken cancellation)
     {
-        if (OllamaModelStore.IsStore(folder)) return OllamaModelStore.Read(store, folder);
+        if (OllamaCacheReader.IsStore(folder)) return OllamaCacheReader.Read(store, folder);
         if (LlamaCppCacheReader.IsCache(folder)) return LlamaCppCacheReader.Read(store, folder);
         return HuggingFaceCache.ListRepositories(folder)
             .Where(repository => Path.GetDirectoryName(repository) == folder)

@@ -31,14 +31,14 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
         var entry = coverage.Entry;
         if (coverage.GetSlices().IsEmpty)
             throw new ControlException(
-                ControlExit.Incomplete, "less-than-a-slice",
+                CommandExitCode.Incomplete, "less-than-a-slice",
                 $"the local files of {entry.Model} do not cover any of its {entry.Slices} parts, so they cannot be " +
                 $"shared: `weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
                 $"downloads the " +
                 "rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
-                ControlExit.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
+                CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
         var folder = ModelSymlinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal));
         try
@@ -48,7 +48,7 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
             var slices = coverage.GetSlices(verified.Select(file => file.Path));
             if (slices.IsEmpty)
                 throw new ControlException(
-                    ControlExit.VerificationFailed, "differs",
+                    CommandExitCode.VerificationFailed, "differs",
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
                     $"{entry.Model}: " +
                     "download it again");
@@ -72,12 +72,12 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
         var scan = new FolderScanResult(
             FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
                 files, file => file.Path, file => file.Path, (_, file) => file)], []);
-        FolderStillChangingCheck.CheckWriters(scan);
+        WriteInProgressCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
         var hashed = await new ModelHasher().HashAsync(
             scan, torrent, progress, ingest: store.Ingest, cancellation: cancellation);
         if (hashed.Model is not { } model)
-            throw new ControlException(ControlExit.VerificationFailed, "changed", hashed.Reason);
+            throw new ControlException(CommandExitCode.VerificationFailed, "changed", hashed.Reason);
         store.Ingest.Delete(torrent);
         var wanted = coverage.Content.Manifest.Files.ToDictionary(file => file.Path, file => file.Sha256);
         var verified = model.Manifest.Files.Where(file => file.Sha256 == wanted[file.Path])

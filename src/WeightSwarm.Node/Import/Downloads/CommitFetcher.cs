@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Fetches a model's git commit from the server that served its files, under the download's restrictions: the same
 /// addresses and proxy are used, and the access token is sent to no other server.
 /// </summary>
-internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker origins, Clock clock)
+internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origins, Clock clock)
 {
     // The model is already downloaded, so a hub that keeps failing costs only the proof.
     private const int MaxAttempts = 4;
@@ -35,7 +35,7 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(
-        HubAccess access, string model, string commit, IReadOnlyList<string> paths, string folder,
+        HubConnectionInfo access, string model, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -69,7 +69,8 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
         WaitsForRateLimit && error.Message.Contains("error: 429", StringComparison.Ordinal)
             ? MaxRateLimitedAttempts : MaxAttempts;
 
-    private async Task<GitRemote> CreateRemoteAsync(HubAccess access, string model, CancellationToken cancellation)
+    private async Task<GitRemote> CreateRemoteAsync(
+        HubConnectionInfo access, string model, CancellationToken cancellation)
     {
         var url = access.Server.GetGitUrl(model);
         var router = HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
@@ -79,7 +80,7 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
             : router.ResolveProxyAsync(proxy, cancellation));
         return new GitRemote(url, access.Token, addresses)
         {
-            Connector = options.IsBound || proxy is not null ? new BoundConnector(options) : null,
+            Connector = options.IsBound || proxy is not null ? new InterfaceBoundConnector(options) : null,
             Proxy = proxy,
         };
     }

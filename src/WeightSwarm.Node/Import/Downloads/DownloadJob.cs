@@ -5,12 +5,12 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
-internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : IDisposable
+internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo access) : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
     private volatile CancellationTokenSource _accessChanged = new();
-    private volatile HubAccess _access = access;
+    private volatile HubConnectionInfo _access = access;
 
     public StoredDownloadJob Stored { get; set; } = stored;
 
@@ -35,7 +35,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : 
     public CancellationToken Cancelled => _cancelled.Token;
 
     /// <summary>The download server, token and proxy. A later <c>add</c> can replace them. Not for torrents.</summary>
-    public HubAccess Access => _access;
+    public HubConnectionInfo Access => _access;
 
     /// <summary>Cancelled when <see cref="Access"/> is replaced. Read before that property to avoid a race.</summary>
     public CancellationToken AccessChanged => _accessChanged.Token;
@@ -52,7 +52,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubAccess access) : 
     public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
 
     /// <summary>Replaces <see cref="Access"/>. Calls must not overlap.</summary>
-    public void SetAccess(HubAccess replacement)
+    public void SetAccess(HubConnectionInfo replacement)
     {
         var earlier = _accessChanged;
         _access = replacement;

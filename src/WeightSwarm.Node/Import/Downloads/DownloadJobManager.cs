@@ -22,7 +22,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed partial class DownloadJobManager : BackgroundLoop
 {
     // More concurrent downloads would only share the same bandwidth.
-    private const int MaxRunning = DescriptorBudget.DownloadEngines;
+    private const int MaxRunning = FileDescriptorBudget.DownloadEngines;
 
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result.
     private static readonly TimeSpan _retention = TimeSpan.FromDays(7);
@@ -35,7 +35,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private readonly DownloadJobRunner _run;
     private readonly DownloadJobStore _store;
-    private readonly DownloadDonationChooser _donations;
+    private readonly DownloadStorageSelector _donations;
     private readonly ModelAdder _adder;
     private readonly TorrentDownloader _torrents;
     private readonly SwarmCoreWorkQueue _inbox;
@@ -45,16 +45,16 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private ImmutableSortedDictionary<int, DownloadJob> _jobs = ImmutableSortedDictionary<int, DownloadJob>.Empty;
 
     public DownloadJobManager(
-        DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins,
+        DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, WebSeedRegistry origins,
         ModelAdder adder, SwarmCoreWorkQueue inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
-        WorkPauseGate gate, BandwidthLimiter bandwidth, TrafficMeter traffic, LocalHttpPort web,
+        WorkPauseGate gate, BandwidthLimiter bandwidth, TrafficMeter traffic, HttpServerPorts web,
         GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
         : base(failure)
     {
         (_adder, _inbox, _clock, _torrents, _gate) = (adder, inbox, clock, torrents, gate);
         _log = logs.CreateLogger<DownloadJobManager>();
         _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
-        _donations = new DownloadDonationChooser(ledger, identical);
+        _donations = new DownloadStorageSelector(ledger, identical);
         var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
         Lookups = new HubLookupRunner(this, planner, _donations, commits, inbox, clock);
         _run = new DownloadJobRunner(
@@ -100,7 +100,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     internal Task<DownloadJob> StartAsync(
         TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
         CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List),
-        new HubAccess(plan.Magnet, Token: "", ProxyVariables.None), lookup: null, cancellation);
+        new HubConnectionInfo(plan.Magnet, Token: "", ProxyEnvironmentVariables.None), lookup: null, cancellation);
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
     /// <exception cref="ControlException">There is no such job.</exception>
@@ -110,7 +110,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             job => FormattableString.Invariant($"{job.Number}") == name
                 || ModelReference.Parse(name).Name.Equals(job.Stored.Model, StringComparison.OrdinalIgnoreCase))
             ?? throw new ControlException(
-                ControlExit.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
+                CommandExitCode.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
         if (job.Found?.Download is { } download) await (job = download).StopAsync(reason: null);
@@ -163,8 +163,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     /// <summary>Starts a job that fetches a model's metadata, or returns an identical job that is running.</summary>
     internal async Task<DownloadJob> StartLookupAsync(
-        StoredDownloadJob wanted, HubAccess access, bool isPreview, Func<DownloadJob, CancellationToken, Task> work,
-        CancellationToken cancellation)
+        StoredDownloadJob wanted, HubConnectionInfo access, bool isPreview,
+        Func<DownloadJob, CancellationToken, Task> work, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
@@ -185,7 +185,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// </summary>
     internal async Task<DownloadJob> StartAsync(
         StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
-        HubAccess access, DownloadJob? lookup, CancellationToken cancellation)
+        HubConnectionInfo access, DownloadJob? lookup, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
@@ -215,7 +215,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>Makes a running job continue with the hub, token and proxy of the latest command.</summary>
-    private void SwitchAccess(DownloadJob job, HubAccess access)
+    private void SwitchAccess(DownloadJob job, HubConnectionInfo access)
     {
         var current = job.Access;
         // A token is kept only for the hub that it was given for.
@@ -252,11 +252,11 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         var job = new DownloadJob(stored, stored.RestoreAccess());
         if (stored.Exit != 0)
-            job.Fail(new ControlException((ControlExit)stored.Exit, stored.Code, stored.Problem));
+            job.Fail(new ControlException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
         return job;
     }
 
-    private DownloadJob StartJob(StoredDownloadJob stored, HubAccess access, CancellationToken stopping)
+    private DownloadJob StartJob(StoredDownloadJob stored, HubConnectionInfo access, CancellationToken stopping)
     {
         var job = new DownloadJob(stored, access);
         return StartJob(
@@ -295,24 +295,25 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         {
             // The job resumes at the next start.
             job.Fail(new ControlException(
-                ControlExit.Incomplete, "stopped",
+                CommandExitCode.Incomplete, "stopped",
                 $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
         }
         catch (OperationCanceledException)
         {
-            job.Fail(new ControlException(ControlExit.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
+            job.Fail(new ControlException(CommandExitCode.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
         {
             Fail(job, e as ControlException ?? new ControlException(
-                DiskErrorClassifier.IsNoSpace(e) ? ControlExit.NoSpace : ControlExit.Failure, "disk", e.Message));
+                DiskErrorClassifier.IsNoSpace(e) ? CommandExitCode.NoSpace : CommandExitCode.Failure, "disk",
+                e.Message));
         }
         catch (Exception e)
         {
             // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
             LogUnexpected(job.Stored.Model, e);
             Fail(job, new ControlException(
-                ControlExit.Failure, "failure",
+                CommandExitCode.Failure, "failure",
                 $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
         }
     }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
 internal sealed class DownloadJobRunner(
-    DaemonOptions options, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins, ModelAdder adder,
+    DaemonOptions options, NodeStore store, DonationLedger ledger, WebSeedRegistry origins, ModelAdder adder,
     TorrentDownloader torrents, IdenticalFileFinder identical, BandwidthLimiter bandwidth, TrafficMeter traffic,
     Clock clock)
 {
@@ -87,7 +87,7 @@ internal sealed class DownloadJobRunner(
         {
             Donation = donation.Id,
             HubModel = model,
-            Extent = stored.Revision == model.Commit ? CommitCoverage.Commit : CommitCoverage.Selection,
+            Extent = stored.Revision == model.Commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection,
             FetchProof = (commit, paths, ended) => _commits.FetchAsync(
                 job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
                 job.Progress.SetWaiting, ended),
@@ -113,14 +113,14 @@ internal sealed class DownloadJobRunner(
     {
         if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
         throw new ControlException(
-            ControlExit.Refused, DonationReturnedCode,
+            CommandExitCode.Refused, DonationReturnedCode,
             $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
             "to download it elsewhere");
     }
 
     private static ControlException CreateDownloadGoneError(StoredDownloadJob stored, ModelDownloadFolder folder) =>
         new(
-        ControlExit.Failure, "download-gone",
+        CommandExitCode.Failure, "download-gone",
         $"the partial download of {stored.Model} has disappeared from '{folder.Path}': add it again");
 
     private async Task<AddModelResult> RunTorrentAsync(
@@ -168,14 +168,14 @@ internal sealed class DownloadJobRunner(
 
     /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
     private bool IsAllowedOrigin(string filesUrl) =>
-        Origin.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
+        WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
 
     private async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
         {
             var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
-                ControlExit.Failure, "donation-gone",
+                CommandExitCode.Failure, "donation-gone",
                 $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
                 "to another one");
             if (status.IsWritable) return status.Donation;
@@ -185,12 +185,12 @@ internal sealed class DownloadJobRunner(
     }
 
     private async Task<SpaceReservation> DownloadAsync(
-        DownloadJob job, HubAccess access, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
+        DownloadJob job, HubConnectionInfo access, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
         CancellationToken cancellation)
     {
-        var origin = Origin.Parse(filesUrl, out var fault)
-            ?? throw new ControlException(ControlExit.Usage, "bad-hub", $"'{filesUrl}' {fault}");
-        var files = new DownloadOriginFileUrls(
+        var origin = WebSeedUrl.Parse(filesUrl, out var fault)
+            ?? throw new ControlException(CommandExitCode.Usage, "bad-hub", $"'{filesUrl}' {fault}");
+        var files = new WebSeedFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
         using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
         var key = new ImportHashCacheKey(
@@ -202,7 +202,7 @@ internal sealed class DownloadJobRunner(
         var source = new HubRangeFetcher(
             new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
             origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
-            new OriginRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
+            new HttpRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock, job.Progress);
         var download = new ModelDownload(
             model, folder, source, log, job.PartialRanges, check, job.Progress, () => CheckDonation(job));

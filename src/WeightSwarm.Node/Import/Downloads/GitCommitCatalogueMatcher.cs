@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// commit.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
+    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue)
 {
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
@@ -60,10 +60,11 @@ internal sealed class GitCommitCatalogueMatcher(
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCoverage.Selection, cancellation);
-        if (plan.IsPreserved && plan.Known is { Extent: CommitCoverage.Unknown or CommitCoverage.Unconfirmed } known)
+        foreach (var entry in plan.Partial) await RecordAsync(entry, GitCommitFileCoverage.Selection, cancellation);
+        if (plan.IsPreserved
+            && plan.Known is { Extent: GitCommitFileCoverage.Unknown or GitCommitFileCoverage.Unconfirmed } known)
         {
-            var extent = plan.IsCompleteCommit ? CommitCoverage.Commit : CommitCoverage.Selection;
+            var extent = plan.IsCompleteCommit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
         }
 
@@ -108,7 +109,7 @@ internal sealed class GitCommitCatalogueMatcher(
     private static IEnumerable<Entry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
         (core.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
 
-    private async Task<Entry> RecordAsync(Entry entry, CommitCoverage extent, CancellationToken cancellation)
+    private async Task<Entry> RecordAsync(Entry entry, GitCommitFileCoverage extent, CancellationToken cancellation)
     {
         if (entry.Extent == extent) return entry;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
@@ -126,8 +127,8 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // An entry already compared with the commit's file list can lack only small files that contained a secret.
-        var wasCompared = entry.Extent == CommitCoverage.Commit
-            || entry.Extent == CommitCoverage.Selection
+        var wasCompared = entry.Extent == GitCommitFileCoverage.Commit
+            || entry.Extent == GitCommitFileCoverage.Selection
             && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// older version or while the commit was unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class GitCommitProofBackfiller(
-    DaemonOptions options, DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
+    DaemonOptions options, WebSeedRegistry origins, SigningKeySelector keys, CatalogueService catalogue,
     ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmCoreWorkQueue inbox,
     Clock clock)
 {
@@ -25,7 +25,8 @@ internal sealed class GitCommitProofBackfiller(
     /// Builds the commit proof for the plan's existing catalogue entry, fetching from the plan's server. Returns a
     /// note for the user, or an empty string.
     /// </summary>
-    public async Task<string> AddAsync(HuggingFaceAddPlan plan, HubAccess access, CancellationToken cancellation)
+    public async Task<string> AddAsync(
+        HuggingFaceAddPlan plan, HubConnectionInfo access, CancellationToken cancellation)
     {
         if (plan.Known is not { ProofHash: null } entry ||
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";

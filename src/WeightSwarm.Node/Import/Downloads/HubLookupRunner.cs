@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// If it is rate-limited, which lasts minutes, it becomes a background job whose number the download later reuses.
 /// </summary>
 internal sealed class HubLookupRunner(
-    DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadDonationChooser donations,
+    DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadStorageSelector donations,
     GitCommitCatalogueMatcher commits, SwarmCoreWorkQueue inbox, Clock clock)
 {
     /// <summary>Fetches a model's metadata only. Cancellation also stops the background lookup job, if any.</summary>
@@ -99,7 +99,7 @@ internal sealed class HubLookupRunner(
         HuggingFaceAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
     {
         var choice = planner.Parse(request);
-        var access = new HubAccess(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
+        var access = new HubConnectionInfo(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
         var wanted = new StoredDownloadJob(
             0, choice.Model, choice.Revision, access.Hub, request.Licence, request.Copies, request.Force, Guid.Empty,
             0, clock.Now.UnixMs)
@@ -115,7 +115,7 @@ internal sealed class HubLookupRunner(
         foreach (var job in earlier.Where(job => ToStoredLookup(request).IsSame(job.Stored.Lookup)))
         {
             await job.StopAsync(new ControlException(
-                ControlExit.Failure, "cancelled", $"a later 'add' has taken over {job.Stored.Model}"));
+                CommandExitCode.Failure, "cancelled", $"a later 'add' has taken over {job.Stored.Model}"));
             jobs.Forget(job);
         }
     }

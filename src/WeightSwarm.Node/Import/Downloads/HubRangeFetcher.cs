@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// the wait as the job's progress. Thread-safe.
 /// </summary>
 internal sealed class HubRangeFetcher(
-    HuggingFaceModelReference target, DownloadOriginFileUrls files, DownloadOriginThrottle server,
-    OriginRangeDownloader source, Func<Timings> timings, Clock clock, DownloadJobProgress progress)
+    HuggingFaceModelReference target, WebSeedFileUrls files, WebSeedThrottle server,
+    HttpRangeDownloader source, Func<TimingProfile> timings, Clock clock, DownloadJobProgress progress)
 {
     // A rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4;
@@ -32,7 +32,7 @@ internal sealed class HubRangeFetcher(
                 await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
             range = range with { First = range.First + received };
             if (error is null) server.Health.RecordSuccess(clock.Now.MonotonicMs);
-            else if (error.Fault == DownloadOriginErrorKind.RangeIgnored) return false;
+            else if (error.Fault == WebSeedErrorKind.RangeIgnored) return false;
             else if (error.IsServerWide) RecordFailure(error);
             else
             {
@@ -75,7 +75,7 @@ internal sealed class HubRangeFetcher(
         }
     }
 
-    private void RecordFailure(DownloadOriginError error) =>
+    private void RecordFailure(WebSeedError error) =>
         server.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
 
     /// <summary>Waits out the backoff that follows a busy or failed response, to this job or another.</summary>
@@ -90,9 +90,9 @@ internal sealed class HubRangeFetcher(
         }
     }
 
-    private ControlException CreateRejectedError(string path, DownloadOriginError error) => new(
-        error.Fault == DownloadOriginErrorKind.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        error.Fault == DownloadOriginErrorKind.Gone ? "gone" : "refused",
+    private ControlException CreateRejectedError(string path, WebSeedError error) => new(
+        error.Fault == WebSeedErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
+        error.Fault == WebSeedErrorKind.Gone ? "gone" : "refused",
         $"{target.Hub} does not serve '{path}': {error.Detail}; the partial download is kept; run the same 'add' " +
         "to resume, or add --hub with another mirror");
 }

@@ -71,7 +71,7 @@ internal sealed record HuggingFaceAddPlan(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
                 $"{modelFiles.Length} files; for all of them, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
-            : PartialCommitRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
+            : FileSubsetRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
         { LicenceProblem = licenceProblem };
@@ -91,7 +91,7 @@ internal sealed record HuggingFaceAddPlan(
         var selected = new HashSet<string>(StringComparer.Ordinal);
         if (request.Files.Count > 0) selected.UnionWith(SelectByPatterns(request, files).Select(file => file.Path));
         if (choice.Tag.Length > 0) selected.UnionWith(SelectByTag(choice, paths));
-        if (selected.Count == 0) selected.UnionWith(AccompanyingFiles.SelectPath(paths, choice.Path));
+        if (selected.Count == 0) selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
             : throw ControlException.Usage(
                 "no-such-file",
@@ -100,7 +100,7 @@ internal sealed record HuggingFaceAddPlan(
 
     private static ImmutableArray<string> SelectByTag(HuggingFaceModelReference choice, List<string> paths)
     {
-        if (AccompanyingFiles.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
+        if (CompanionFileFinder.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
         var tags = GgufQuantisationSelector.ListTags(paths);
         throw ControlException.Usage(
             "no-such-file",

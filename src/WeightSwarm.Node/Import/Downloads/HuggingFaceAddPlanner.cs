@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
 /// <param name="Plan">The files to add.</param>
 /// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
-internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubAccess Access)
+internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubConnectionInfo Access)
 {
     /// <summary>The job that downloads the model; null for a preview, or if the model is already preserved.</summary>
     public DownloadJob? Download { get; init; }
@@ -18,7 +18,7 @@ internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubAccess Access
 
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 internal sealed class HuggingFaceAddPlanner(
-    DaemonOptions options, LocalHttpPort web, DownloadOriginTracker origins, GitCommitCatalogueMatcher commits,
+    DaemonOptions options, HttpServerPorts web, WebSeedRegistry origins, GitCommitCatalogueMatcher commits,
     ModelAdder adder, Clock clock)
 {
     private const long RefsTimeoutMs = 5_000;
@@ -36,7 +36,7 @@ internal sealed class HuggingFaceAddPlanner(
         CancellationToken cancellation)
     {
         var choice = Parse(request);
-        var access = new HubAccess(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
+        var access = new HubConnectionInfo(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
         using var client = CreateClient(choice, access, waitForRateLimit);
         using var refsClient = CreateRefsClient(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
@@ -67,7 +67,7 @@ internal sealed class HuggingFaceAddPlanner(
     private static async Task CheckTermsAcceptedAsync(
         HuggingFaceClient client, HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        if (Origin.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
+        if (WebSeedUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
             return;
         try
         {
@@ -83,7 +83,8 @@ internal sealed class HuggingFaceAddPlanner(
     // A user is waiting, so a request gets one short attempt. A rate limit is still waited out: without the branches,
     // an old commit could become main.
     private HuggingFaceClient CreateRefsClient(
-        HuggingFaceModelReference choice, HubAccess access, Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
+        HuggingFaceModelReference choice, HubConnectionInfo access,
+        Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
         new(
             choice, access.Token, options.WithCallerProxy(access.Proxy),
             () => origins.Timings with { OriginStallMs = RefsTimeoutMs }, clock)
@@ -93,7 +94,7 @@ internal sealed class HuggingFaceAddPlanner(
         };
 
     private HuggingFaceClient CreateClient(
-        HuggingFaceModelReference choice, HubAccess access,
+        HuggingFaceModelReference choice, HubConnectionInfo access,
         Func<TimeSpan, CancellationToken, Task>? waitForRateLimit) =>
         new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => origins.Timings, clock)
         {

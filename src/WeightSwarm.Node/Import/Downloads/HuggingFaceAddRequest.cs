@@ -17,7 +17,7 @@ internal sealed record HuggingFaceAddRequest(
     int Copies, bool Force, string Token)
 {
     /// <summary>The proxy environment variables (such as HTTPS_PROXY) of the user's <c>add</c> command.</summary>
-    public ProxyVariables Proxy { get; init; } = ProxyVariables.None;
+    public ProxyEnvironmentVariables Proxy { get; init; } = ProxyEnvironmentVariables.None;
 
     /// <summary>Returns only the model name, because the default method would print the access token.</summary>
     public override string ToString() => Model;

@@ -53,7 +53,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < DownloadOriginThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
+        for (var i = 0; i < WebSeedThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);
@@ -165,7 +165,7 @@ internal sealed class ModelDownload(
             log.Forget(file);
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new ControlException(
-                    ControlExit.VerificationFailed, "wrong-bytes",
+                    CommandExitCode.VerificationFailed, "wrong-bytes",
                     $"the data that Hugging Face sends for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
             progress.Add(-model.Files[file].Bytes, isFetched: false);

@@ -32,7 +32,7 @@ internal sealed record StoredDownloadJob(
     public int Exit { get; init; }
 
     /// <summary>The <c>add</c> command's proxy environment variables, without credentials; null if none.</summary>
-    public ProxyVariables? Proxy { get; init; }
+    public ProxyEnvironmentVariables? Proxy { get; init; }
 
     /// <summary>
     /// The <c>add</c> command's arguments if this job only fetches metadata; null for a download. Such a job has no
@@ -47,7 +47,7 @@ internal sealed record StoredDownloadJob(
     private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
 
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
-        ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
+        ?? throw new ControlException(CommandExitCode.Failure, "bad-job", fault);
 
     /// <summary>Returns the job's download folder within a donated folder.</summary>
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
@@ -59,12 +59,13 @@ internal sealed record StoredDownloadJob(
             && Key == other.Key;
 
     /// <summary>Returns a copy with the hub and proxy, omitting the secrets.</summary>
-    public StoredDownloadJob WithAccess(HubAccess access) => this with
+    public StoredDownloadJob WithAccess(HubConnectionInfo access) => this with
     {
         Hub = access.Hub,
-        Proxy = access.Proxy == ProxyVariables.None ? null : access.Proxy.WithoutCredentials(),
+        Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
     };
 
     /// <summary>Returns the stored hub and proxy.</summary>
-    public HubAccess RestoreAccess() => new(Hub, Token: "", Proxy ?? ProxyVariables.None) { IsRestored = true };
+    public HubConnectionInfo RestoreAccess() =>
+        new(Hub, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
 }

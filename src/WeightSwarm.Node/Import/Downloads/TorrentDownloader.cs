@@ -27,7 +27,7 @@ internal sealed class TorrentDownloader(
         var found = await MagnetMetadataFetcher.FindAsync(
             CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
             ?? throw new ControlException(
-                ControlExit.Incomplete, "no-peer",
+                CommandExitCode.Incomplete, "no-peer",
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, or give the .torrent file");
         return TorrentAddPlan.Create(request, found, link.Trackers, peers, options);

@@ -67,7 +67,7 @@ internal static class CatalogueSubmissionSelector
         var found = ModelReferenceResolver.Find(name, entries);
         if (found.IsEmpty)
             throw new ControlException(
-                ControlExit.NotFound, "no-such-model",
+                CommandExitCode.NotFound, "no-such-model",
                 $"this node holds no model '{name}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
@@ -80,11 +80,11 @@ internal static class CatalogueSubmissionSelector
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new ControlException(
-                ControlExit.Refused, "unshared",
+                CommandExitCode.Refused, "unshared",
                 $"{found[0].Model} was unshared; find its rule with `weightswarm declined`, and remove that with "
                     + "`weightswarm accept N`"),
             { Slices: 0 } => throw new ControlException(
-                ControlExit.Incomplete, "not-held",
+                CommandExitCode.Incomplete, "not-held",
                 $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };

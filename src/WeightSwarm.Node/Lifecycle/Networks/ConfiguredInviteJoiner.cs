@@ -17,11 +17,11 @@ internal sealed partial class ConfiguredInviteJoiner(
     ILogger<ConfiguredInviteJoiner> log)
     : IHostedService, IDiagnosticSource
 {
-    private readonly InviteVariables _variables = new(settings.Input.Environment);
-    private volatile Unused? _unused;
+    private readonly InviteEnvironmentVariables _variables = new(settings.Input.Environment);
+    private volatile UnusedInvite? _unused;
 
     /// <summary>Why the invite was not used, and its network if it could be read.</summary>
-    private sealed record Unused(Diagnostic Problem, NetworkId? Network);
+    private sealed record UnusedInvite(Diagnostic Problem, NetworkId? Network);
 
     private NetworkId? Current => store.Membership.Get()?.Network;
 
@@ -55,11 +55,11 @@ internal sealed partial class ConfiguredInviteJoiner(
             store.Membership.SetConfigured(invite.Network);
             if (changed) LogJoined(source);
             // A newer invite to the same network may have new addresses.
-            else inbox.Post(new CoreInput.Bootstrap(targets.Addresses));
+            else inbox.Post(new CoreInput.BootstrapRequested(targets.Addresses));
         }
         catch (ControlException e) when (e.Code == "bad-address")
         {
-            Reject(InviteVariables.JoinAt, e.Message);
+            Reject(InviteEnvironmentVariables.JoinAt, e.Message);
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class ConfiguredInviteJoiner(
 
     private void Report(string text, string remedy, NetworkId? network)
     {
-        _unused = new Unused(new Diagnostic(DiagnosticKinds.InviteNotUsed, "", text, remedy), network);
+        _unused = new UnusedInvite(new Diagnostic(DiagnosticKinds.InviteNotUsed, "", text, remedy), network);
         LogUnused(_unused.Problem);
     }
 

@@ -56,10 +56,10 @@ internal sealed class InviteBuilder(
         // A member's private address is of no use elsewhere if it also has a public one, which its record lists first.
         var members = core.Nodes.Keys.Where(node => node != core.Self)
             .OrderBy(node => core.GetAbsentSinceMs(node) is not null)
-            .SelectMany(node => PeerAddresses.GetGossipAddresses(core, node).Take(1)).ToList();
+            .SelectMany(node => PeerAddressReader.GetGossipAddresses(core, node).Take(1)).ToList();
         // Leave out an address at which peers have failed to connect, unless there is no other.
         var working = interfaces.Where(a => !core.IsBehindNat || !a.Address.Equals(core.PublicIPv4));
-        var selected = Combine([.. announced, .. PeerAddresses.GetGossipAddresses(core, core.Self)
+        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(core, core.Self)
             .Where(a => announced.Count == 0 && IsPublic(a)), .. working], members);
         return selected.IsEmpty ? Combine(interfaces, []) : selected;
     }

@@ -33,7 +33,7 @@ internal sealed class NetworkMembershipManager(
         using var membership = await network.LockAsync(cancellation);
         var (policy, entries) = fromCurrent
             ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
-        var charter = new RecordDraft(
+        var charter = new UnsignedRecord(
             RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy)),
             GossipRecordSet.CatalogueTtlMs);
         if (!fromCurrent && network.Network is { } current)
@@ -42,7 +42,7 @@ internal sealed class NetworkMembershipManager(
                 "add --from-current to create a successor with its catalogue, run `weightswarm network leave` first");
         using var founder = NodeKey.Generate();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
-        var records = RecordDraft.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
+        var records = UnsignedRecord.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
         founder.Save(state.GetFounderKeyPath(id));
         await SwitchAsync(new NetworkMembershipChange(id) { Records = records }, offer: null, cancellation);
     }
@@ -52,12 +52,12 @@ internal sealed class NetworkMembershipManager(
     /// HOST). For the current network it only adds the addresses. Returns whether the network changed; if not,
     /// <paramref name="offer"/> (the models to submit) is ignored.
     /// </summary>
-    public async Task<(bool Changed, JoinTargets Targets)> JoinAsync(
+    public async Task<(bool Changed, JoinBootstrapAddresses Targets)> JoinAsync(
         string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
         var invite = NetworkInvite.Parse(text, out var problem) ?? throw ControlException.Usage("bad-invite", problem);
         var hosts = ParseHosts(at);
-        var targets = new JoinTargets(
+        var targets = new JoinBootstrapAddresses(
             invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
             [.. hosts.Where(host => host.EndPoint is null)]);
         using var membership = await network.LockAsync(cancellation);
@@ -117,20 +117,20 @@ internal sealed class NetworkMembershipManager(
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
     }
 
-    private static (Policy Policy, IReadOnlyList<RecordDraft> Entries) CopyNetwork(SwarmCore core)
+    private static (Policy Policy, IReadOnlyList<UnsignedRecord> Entries) CopyNetwork(SwarmCore core)
     {
         var view = core.View ?? throw NetworkMembershipService.NoCharter();
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new ControlException(
-                ControlExit.Refused, "clock-wrong",
+                CommandExitCode.Refused, "clock-wrong",
                 "this machine's clock disagrees with its network, so the successor would get wrong dates; set the "
                     + "clock and try again");
-        return (view.Policy, CatalogueMigration.Draft(core));
+        return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 
     private static ControlException CreateHasNetworkError(NetworkId current, string remedy) => new(
-        ControlExit.Refused, "has-network",
+        CommandExitCode.Refused, "has-network",
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
         "--state to be in both");
 }

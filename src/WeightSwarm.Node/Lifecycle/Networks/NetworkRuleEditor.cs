@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 internal sealed class NetworkRuleEditor(
-    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>Signs a new charter (network rules) with the changed policy, and returns the old policy.</summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
@@ -51,7 +51,7 @@ internal sealed class NetworkRuleEditor(
         var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
         if (own is not null && !model.IsFounderEntry) return own.Entry;
         throw new ControlException(
-            ControlExit.Refused, "not-yours",
+            CommandExitCode.Refused, "not-yours",
             model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
                     "copies"

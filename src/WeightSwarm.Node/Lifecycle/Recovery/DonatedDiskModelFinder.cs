@@ -43,7 +43,7 @@ internal sealed class DonatedDiskModelFinder
             "not-a-folder",
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
         null when error == LinuxFiles.NotFound => throw new ControlException(
-            ControlExit.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
+            CommandExitCode.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
         null => throw ControlException.NotReadable(
             $"{disk} cannot be read: {LinuxFiles.Describe(error)}; try with sudo"),
     };
@@ -97,7 +97,7 @@ internal sealed class DonatedDiskModelFinder
     private ControlException ExplainEmpty(string disk) => _unreadable.Count > 0
         ? ControlException.NotReadable(DescribeUnreadable())
         : new ControlException(
-            ControlExit.NotFound, "no-such-donation",
+            CommandExitCode.NotFound, "no-such-donation",
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
             "or specify the folder that contains models/");
 

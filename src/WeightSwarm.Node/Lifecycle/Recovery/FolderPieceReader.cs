@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int slicePieces) : IDisposable
 {
-    private (MetainfoFile? File, int Slice) _position;
+    private (MetainfoFileEntry? File, int Slice) _position;
     private SafeFileHandle? _handle;
     private int _firstPiece;
     private long _length;
@@ -22,7 +22,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
 
     /// <summary>Opens one of a model's folders, whose slice size may differ from that of the others.</summary>
     public static FolderPieceReader Open(Metainfo metainfo, string folder, ModelFoundOnDisks model) =>
-        new(metainfo, folder, SplitFileLayoutDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
+        new(metainfo, folder, SliceSizeDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 
     /// <summary>Whether the file system has data in the piece's range. Reads none of it.</summary>
     public bool HasData(int piece)

@@ -28,7 +28,7 @@ internal sealed class OfflineDiskRestorer(
         var model = Choose(name, DonatedDiskModelFinder.FindModels(disks, warn, cancellation), disks);
         var (content, problem) = model.Load();
         return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new ControlException(
-            ControlExit.Incomplete, "no-metainfo",
+            CommandExitCode.Incomplete, "no-metainfo",
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. Add any other disk with a part of " +
             "this model to --from, or use `weightswarm donate --take-over` on a node of its network");
     }
@@ -91,7 +91,7 @@ internal sealed class OfflineDiskRestorer(
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new ControlException(
-            ControlExit.NotFound, "no-such-model",
+            CommandExitCode.NotFound, "no-such-model",
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
             $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
@@ -120,7 +120,7 @@ internal sealed class OfflineDiskRestorer(
         var (bytes, free) = (needed.Bytes - staging.GetAllocatedBytes(), Posix.GetSpace(staging.Folder).Free);
         if (bytes > free)
             throw new ControlException(
-                ControlExit.NoSpace, "no-space",
+                CommandExitCode.NoSpace, "no-space",
                 $"{Entry.Model} needs {ByteSize.Format(bytes)}, and {target} has {ByteSize.Format(free)} free; " +
                 "restore onto another volume, or choose fewer files with --files");
     }
@@ -172,7 +172,7 @@ internal sealed class OfflineDiskRestorer(
         var verdicts = await ManifestFileVerifier.VerifyAsync(root, needed.Files, this, cancellation);
         if (verdicts.FirstOrDefault(verdict => verdict.Outcome != FileVerificationStatus.Intact) is { } bad)
             throw new ControlException(
-                ControlExit.VerificationFailed, "verification-failed",
+                CommandExitCode.VerificationFailed, "verification-failed",
                 $"{Entry.Model}: {bad.Detail}, although every piece matched the .torrent; no file was restored, and " +
                 $"the data is kept in {staging.Folder}");
     }

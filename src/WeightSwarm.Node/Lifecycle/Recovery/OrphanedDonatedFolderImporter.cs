@@ -49,7 +49,7 @@ internal sealed class OrphanedDonatedFolderImporter(
         if (await DonatedFolderInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || sessions.Peers.Any(peer => peer.ToString() == marker.Node))
             throw new ControlException(
-                ControlExit.Refused, "in-use",
+                CommandExitCode.Refused, "in-use",
                 $"{folder.Path} belongs to the node {marker.Node}, which is still running; stop that daemon, and " +
                 "run this command again");
     }

@@ -37,7 +37,7 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
         if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
             return;
         // This node's network may use a different slice size from the one that wrote the files.
-        if (!isAdopted && SplitFileLayoutDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
+        if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
             ModelDiskLayout.PinCut(model.Folders[0], slicePieces);
         store.Content.Put(torrent);
         store.Content.Put(content.Manifest.ToBytes().Span);

@@ -27,15 +27,16 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
-    private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder), Attempt> _attempts = new();
+    private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder),
+        MetadataWriteAttempt> _attempts = new();
 
     /// <summary>The values whose change triggers a metadata update. <c>Epoch</c> rises with each daily check.</summary>
-    private sealed record Inputs(
+    private sealed record MetadataInputs(
         ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 
-    private sealed record Outcome(long MissingBytes, string? Error);
+    private sealed record MetadataWriteResult(long MissingBytes, string? Error);
 
-    private sealed record Attempt(Inputs Inputs, Outcome Outcome, long AtMs);
+    private sealed record MetadataWriteAttempt(MetadataInputs Inputs, MetadataWriteResult Outcome, long AtMs);
 
     public async Task OnCreatedAsync(
         ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
@@ -80,11 +81,11 @@ internal sealed class RecoveryMetadataUpdateLoop(
         }
     }
 
-    private async Task<Timings> UpdateAsync(CancellationToken cancellation)
+    private async Task<TimingProfile> UpdateAsync(CancellationToken cancellation)
     {
         var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
         var (timings, signed) = await inbox.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? Timings.Real,
+            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real,
                 models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
             cancellation);
         var folders = models.SelectMany(replica => replica.Folders, (replica, folder) => (replica, folder)).ToList();
@@ -100,40 +101,42 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return timings;
     }
 
-    private async Task<Outcome> UpdateAsync(
+    private async Task<MetadataWriteResult> UpdateAsync(
         LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonatedFolderStatus status,
-        Timings timings, CancellationToken cancellation)
+        TimingProfile timings, CancellationToken cancellation)
     {
         var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
         var last = _attempts.GetValueOrDefault((replica, folder));
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
         var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
-        var inputs = new Inputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
+        var inputs = new MetadataInputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
         if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
             return last.Outcome;
         var outcome = await RunLockedAsync(
             donation,
             () => table.IsCurrent(replica, folder) ? writer.Write(content, donation, folder.SaveFolder, signed) : 0,
             cancellation);
-        _attempts[(replica, folder)] = new Attempt(inputs, outcome, nowMs);
+        _attempts[(replica, folder)] = new MetadataWriteAttempt(inputs, outcome, nowMs);
         return outcome;
     }
 
-    private static bool ShouldRetry(Attempt last, DonatedFolderStatus status, Timings timings, long nowMs) =>
+    private static bool ShouldRetry(
+        MetadataWriteAttempt last, DonatedFolderStatus status, TimingProfile timings, long nowMs) =>
         last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * timings.PlanMs
             : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 
-    private async Task<Outcome> RunLockedAsync(Guid donation, Func<long> write, CancellationToken cancellation)
+    private async Task<MetadataWriteResult> RunLockedAsync(
+        Guid donation, Func<long> write, CancellationToken cancellation)
     {
         var gate = _locks.GetOrAdd(donation, _ => new SemaphoreSlim(1));
         await gate.WaitAsync(cancellation);
         try
         {
-            return new Outcome(await Task.Run(write, cancellation), null);
+            return new MetadataWriteResult(await Task.Run(write, cancellation), null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new Outcome(0, e.Message);
+            return new MetadataWriteResult(0, e.Message);
         }
         finally
         {

@@ -43,13 +43,13 @@ internal sealed partial class DiagnosticMonitor(
     /// <summary>Waits a minute, or a second in a demo network, even one joined during the wait.</summary>
     private async Task WaitForNextCheckAsync(CancellationToken stopping)
     {
-        var (started, version, timings) = (clock.Now, -1L, Timings.Real);
+        var (started, version, timings) = (clock.Now, -1L, TimingProfile.Real);
         do
         {
             await clock.WaitForPollAsync(_step, stopping);
             if (version == inbox.CatalogueVersion) continue;
             version = inbox.CatalogueVersion;
-            timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+            timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
         }
         while (clock.Now.Since(started) < timings.ProbeMs);
     }

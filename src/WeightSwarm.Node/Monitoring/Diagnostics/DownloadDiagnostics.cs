@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Origins;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports requested models that could not be added, and download URLs that serve wrong data.</summary>
-internal sealed class DownloadDiagnostics(DownloadJobManager jobs, DownloadOriginTracker origins) : IDiagnosticSource
+internal sealed class DownloadDiagnostics(DownloadJobManager jobs, WebSeedRegistry origins) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         Task.FromResult<IEnumerable<Diagnostic>>(

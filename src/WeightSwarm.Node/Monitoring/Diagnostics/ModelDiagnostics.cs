@@ -22,7 +22,7 @@ internal sealed class ModelDiagnostics(
         // Counting a large catalogue is slow, so do it off the core's thread.
         if (await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is not { } reach) return [];
         return CheckModels(
-            SwarmViewLocalSpaceUpdater.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
+            LocalCapacityRefresher.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
             singleCopy.AppliesTo(reach.View));
     }
 
@@ -46,7 +46,8 @@ internal sealed class ModelDiagnostics(
         List<string> names = [.. changed.Select(m => m.Entry.Model).Distinct()];
         var others = names.Count > 1 ? $"; also changed at the origin: {SentenceFormatter.JoinFirst(names[1..])}" : "";
         return new Diagnostic(
-            DiagnosticKinds.OriginChanged, "", $"{names[0]} {OriginChangeText.Format(changed[0], view.Policy)}{others}",
+            DiagnosticKinds.OriginChanged, "",
+            $"{names[0]} {UpstreamStatusMessages.Format(changed[0], view.Policy)}{others}",
             "The network makes extra copies; `weightswarm health` shows the details")
         {
             Items = names,

@@ -17,15 +17,15 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
     {
         var (kind, about) = warning.Subject switch
         {
-            ReplicaWarnings.FullVolumeSubject space =>
+            ReplicaWarnings.FullVolumeWarningKey space =>
                 (DiagnosticKinds.DiskFull, donations.GetValueOrDefault(space.Donation, "")),
-            ReplicaWarnings.CorruptSliceSubject damage =>
+            ReplicaWarnings.CorruptSliceWarningKey damage =>
                 (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
-            ReplicaWarnings.LeftoverFilesSubject left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
-            ReplicaWarnings.MissingFilesSubject missing => (DiagnosticKinds.FilesMissing, missing.Folder),
-            ReplicaWarnings.ReverifyingSubject donation => (DiagnosticKinds.Reverifying, donation.Folder),
-            ReplicaWarnings.OpenFilesSubject => (DiagnosticKinds.TooManyOpenFiles, ""),
-            ReplicaWarnings.ModelFolderSubject files => (
+            ReplicaWarnings.LeftoverFilesWarningKey left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
+            ReplicaWarnings.MissingFilesWarningKey missing => (DiagnosticKinds.FilesMissing, missing.Folder),
+            ReplicaWarnings.ReverifyingWarningKey donation => (DiagnosticKinds.Reverifying, donation.Folder),
+            ReplicaWarnings.OpenFileLimitWarningKey => (DiagnosticKinds.TooManyOpenFiles, ""),
+            ReplicaWarnings.ModelFolderWarningKey files => (
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
                     ? DiagnosticKinds.FilesRefused : DiagnosticKinds.FolderChanged,
                 files.Folder),

@@ -16,14 +16,14 @@ internal sealed class ScrubDiagnostics(
     // One hour with the production timings.
     private const int ReadsPerScrubPeriod = 720;
 
-    private volatile Reading? _last;
+    private volatile OldestReadSample? _last;
 
     /// <summary>A cached scan of local slices: oldest last-read time (Unix ms), slice count and scan time.</summary>
-    private sealed record Reading(long OldestMs, int Slices, Instant At);
+    private sealed record OldestReadSample(long OldestMs, int Slices, Instant At);
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? Timings.Real;
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? TimingProfile.Real;
         var (stored, now) = (held.List(), clock.Now);
         var slices = stored.Sum(model => model.Held.Count);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.
@@ -32,7 +32,7 @@ internal sealed class ScrubDiagnostics(
         var models = stored.ToDictionary(model => model.Key);
         var reads = scrub.GetReadTimes()
             .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)).ToList();
-        _last = new Reading(
+        _last = new OldestReadSample(
             reads.Select(read => GetLastReadMs(read, now.UnixMs)).Append(now.UnixMs).Min(), slices, now);
         return FindOverdue(reads, key => models[key].Content.Entry.Model, timings.ScrubMs, now.UnixMs);
     }

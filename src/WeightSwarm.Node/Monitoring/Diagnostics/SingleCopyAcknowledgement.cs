@@ -33,7 +33,7 @@ internal sealed class SingleCopyAcknowledgement(
         var (id, view) = await inbox.QueryNetworkAsync(core => (core.Network, core.View), cancellation);
         if (view is null || !IsAlone(view))
             throw new ControlException(
-                ControlExit.Refused, "not-alone",
+                CommandExitCode.Refused, "not-alone",
                 "this node's network has other nodes, so a model with a single copy is a problem that they can fix: " +
                 "`weightswarm doctor` shows what prevents more copies");
         if (store.SingleCopy.IsSetFor(id)) return;

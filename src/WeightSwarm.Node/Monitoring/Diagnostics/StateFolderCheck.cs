@@ -76,7 +76,7 @@ public static class StateFolderCheck
     /// </summary>
     private static IEnumerable<string> ListOwnEntries(string folder) => Directory.EnumerateFileSystemEntries(folder)
         .Where(path => Path.GetFileName(path)
-            is not ("donation" or "lost+found" or DaemonSettingInputs.FileName or ['@' or '#', ..]));
+            is not ("donation" or "lost+found" or DaemonConfigSources.FileName or ['@' or '#', ..]));
 
     private static bool IsOwnedByOtherUser(string path, uint owner)
     {

@@ -34,7 +34,7 @@ internal static class MailSender
         {
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
             return new NotificationDeliveryResult(false, isAbsent
-                ? $"no response from {server}: install one, such as Postfix, or use a webhook"
+                ? $"no response from {server}: install a mail server such as Postfix, or use a webhook"
                 : $"{server} rejected it: {e.Message.TrimEnd('.')}; the sender was {from}, which you can change " +
                     "with notify.mail-from");
         }

@@ -36,7 +36,7 @@ internal static class NotificationCommandRunner
             RedirectStandardError = true,
             WorkingDirectory = "/",
         };
-        start.Environment.Remove(InviteVariables.Invite);
+        start.Environment.Remove(InviteEnvironmentVariables.Invite);
         start.Environment["WEIGHTSWARM_TITLE"] = notice.Title;
         start.Environment["WEIGHTSWARM_TEXT"] = notice.Text;
         start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Severity;

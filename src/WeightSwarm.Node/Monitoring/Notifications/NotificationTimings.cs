@@ -24,6 +24,6 @@ internal sealed record NotificationTimings(long SettleMs, long GapMs, long DayMs
     /// Derives the notification timings from a timing profile. In production, problems must last 5 minutes, messages
     /// are 15 minutes apart, and a recurring problem counts as resolved after a day at most.
     /// </summary>
-    public static NotificationTimings FromTimings(Timings timings) =>
+    public static NotificationTimings FromTimings(TimingProfile timings) =>
         new(timings.StartupQuietMs, timings.OnlineMs, timings.LeaseRenewMs);
 }

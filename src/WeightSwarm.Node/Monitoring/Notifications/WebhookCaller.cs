@@ -22,7 +22,7 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         PooledConnectionLifetime = TimeSpan.Zero,
         MaxResponseHeadersLength = 32,
         MaxResponseDrainSize = 0,
-        ConnectCallback = new BoundConnector(options).ConnectHttpAsync,
+        ConnectCallback = new InterfaceBoundConnector(options).ConnectHttpAsync,
     });
 
     /// <summary>Returns null if this daemon may call the address; otherwise the reason.</summary>

@@ -18,14 +18,14 @@ namespace WeightSwarm.Node.Monitoring.OriginChecks;
 /// report per planning period, because that is the rate that every daemon version relays.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
-    SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, DownloadUrlChecker web,
+    SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,
     LiveSettings settings, WorkPauseGate gate,
     Clock clock, BackgroundFailureHandler failure, ILogger<DownloadOriginMonitor> log) : BackgroundLoop(failure)
 {
     // A very slow server must not prevent the other reports from being renewed.
     private const int MaxPeriodsPerProbe = 15;
 
-    private readonly OriginCheckScheduler _schedule = new();
+    private readonly UpstreamCheckScheduler _schedule = new();
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -36,7 +36,7 @@ internal sealed partial class DownloadOriginMonitor(
                 await RunNextTaskAsync(view, stopping);
             // Poll quickly until the network's timing profile is known.
             await Task.Delay(
-                TimeSpan.FromMilliseconds((view?.Policy.Timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
+                TimeSpan.FromMilliseconds((view?.Policy.Timings ?? TimingProfile.Drill).PlanMs), clock.Time, stopping);
         }
     }
 
@@ -50,12 +50,12 @@ internal sealed partial class DownloadOriginMonitor(
         if (finding is null) return;
         if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
             LogChanged(entry.Model, task.Place.Files.Host, finding.State, finding.Detail);
-        inbox.Post(new CoreInput.OriginSeen(entry.ModelId, finding));
+        inbox.Post(new CoreInput.UpstreamChecked(entry.ModelId, finding));
     }
 
     /// <summary>Checks a model's download URL; null if this node lacks the hashes to verify the response.</summary>
-    private async Task<OriginProbeResult?> ProbeAsync(
-        OriginCheckTask task, ValidatedModelMetadata content, Timings timings, CancellationToken stopping)
+    private async Task<UpstreamProbeResult?> ProbeAsync(
+        UpstreamCheckTask task, ValidatedModelMetadata content, TimingProfile timings, CancellationToken stopping)
     {
         var place = task.Place;
         using var deadline = new CancellationTokenSource(
@@ -72,7 +72,7 @@ internal sealed partial class DownloadOriginMonitor(
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return new OriginProbeResult(DownloadOriginState.Unreachable);
+            return new UpstreamProbeResult(DownloadOriginState.Unreachable);
         }
         catch (PieceHashesUnavailableException)
         {
@@ -82,7 +82,7 @@ internal sealed partial class DownloadOriginMonitor(
         {
             // Every holder checks the origin, so a reply that stopped this daemon would stop all of them.
             LogUnexpected(place.Files.Host, e);
-            return new OriginProbeResult(DownloadOriginState.Unreachable);
+            return new UpstreamProbeResult(DownloadOriginState.Unreachable);
         }
     }
 

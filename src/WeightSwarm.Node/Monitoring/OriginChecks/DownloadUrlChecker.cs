@@ -6,32 +6,33 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
-internal sealed class DownloadUrlChecker(DownloadOriginTracker origins, Clock clock)
+internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
     /// <summary>Returns the state of a model's download URL, judged by fetching a single torrent piece.</summary>
-    public async Task<OriginProbeResult> ProbeAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
+    public async Task<UpstreamProbeResult> ProbeAsync(
+        WebSeedUrl origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;
         return (await FetchAsync(origin, metainfo, file, cancellation))?.Fault switch
         {
-            null => new OriginProbeResult(DownloadOriginState.There),
-            DownloadOriginErrorKind.Gone => new OriginProbeResult(DownloadOriginState.Gone),
-            DownloadOriginErrorKind.Refused => new OriginProbeResult(DownloadOriginState.Gated),
-            DownloadOriginErrorKind.WrongContent or DownloadOriginErrorKind.WrongBytes =>
-                new OriginProbeResult(DownloadOriginState.Replaced, file.Path),
-            DownloadOriginErrorKind.NotAllowed => new OriginProbeResult(DownloadOriginState.Unknown),
-            _ => new OriginProbeResult(DownloadOriginState.Unreachable),
+            null => new UpstreamProbeResult(DownloadOriginState.There),
+            WebSeedErrorKind.Gone => new UpstreamProbeResult(DownloadOriginState.Gone),
+            WebSeedErrorKind.Refused => new UpstreamProbeResult(DownloadOriginState.Gated),
+            WebSeedErrorKind.WrongContent or WebSeedErrorKind.WrongBytes =>
+                new UpstreamProbeResult(DownloadOriginState.Replaced, file.Path),
+            WebSeedErrorKind.NotAllowed => new UpstreamProbeResult(DownloadOriginState.Unknown),
+            _ => new UpstreamProbeResult(DownloadOriginState.Unreachable),
         };
     }
 
-    private async Task<DownloadOriginError?> FetchAsync(
-        Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
+    private async Task<WebSeedError?> FetchAsync(
+        WebSeedUrl origin, Metainfo metainfo, MetainfoFileEntry file, CancellationToken cancellation)
     {
-        using var client = new OriginHttpClient(() => origins.Rule, origins.Connector);
-        var (response, error) = await new OriginRangeDownloader(client, clock).OpenAsync(
-            new DownloadOriginFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
+        using var client = new RestrictedHttpClient(() => origins.Rule, origins.Connector);
+        var (response, error) = await new HttpRangeDownloader(client, clock).OpenAsync(
+            new WebSeedFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
             new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
         using (response)
         {
@@ -45,8 +46,8 @@ internal sealed class DownloadUrlChecker(DownloadOriginTracker origins, Clock cl
                 verifier.Append(buffer.AsSpan(0, read));
             }
             return verifier.BadPiece is null
-                ? null : new DownloadOriginError(
-                    DownloadOriginErrorKind.WrongBytes, "the server returned different data");
+                ? null : new WebSeedError(
+                    WebSeedErrorKind.WrongBytes, "the server returned different data");
         }
     }
 }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed class AdvertisedEndpoints(
     DaemonOptions options, GossipServer server, TorrentEngineHost engine, ReachabilityTracker reach)
 {
-    private static readonly OriginAddressPolicy _public = new(Public: true, Private: false, Loopback: false);
+    private static readonly OutboundAddressPolicy _public = new(Public: true, Private: false, Loopback: false);
 
     // Bridges and links that lead only to this machine's containers and virtual machines.
     private static readonly string[] _containerPrefixes =
@@ -83,7 +83,7 @@ internal sealed class AdvertisedEndpoints(
     /// first. Of the IPv6 addresses, only those in <paramref name="usableIPv6"/> are listed, one per interface.
     /// </summary>
     internal static IEnumerable<IPAddress> RankAddresses(
-        IEnumerable<LocalInterface> interfaces, IReadOnlyList<IPAddress> usableIPv6)
+        IEnumerable<LocalNetworkInterface> interfaces, IReadOnlyList<IPAddress> usableIPv6)
     {
         var ranked = interfaces.OrderBy(i => !i.HasGateway).ThenBy(i => i.Index).ToList();
         var ipv4 = ranked.SelectMany(source => source.Addresses.Where(a => !IsIPv6(a.Ip) && !a.IsLinkLocal)
@@ -94,12 +94,12 @@ internal sealed class AdvertisedEndpoints(
         return ipv4.Concat(ipv6);
     }
 
-    private static bool LeadsOutside(LocalInterface source, IPAddress address) =>
+    private static bool LeadsOutside(LocalNetworkInterface source, IPAddress address) =>
         source.HasGateway || IpAddressPrefix.IsPublic(address) ||
         !source.IsLoopback && !_containerPrefixes.Any(p => source.Name.StartsWith(p, StringComparison.Ordinal));
 
     private IEnumerable<IPAddress> GetInterfaceAddresses() => options.ListensOnAllAddresses
-        ? RankAddresses(LocalInterface.ReadAll(), ReadIPv6Addresses()) : options.ListenAddresses;
+        ? RankAddresses(LocalNetworkInterface.ReadAll(), ReadIPv6Addresses()) : options.ListenAddresses;
 
     private IReadOnlyList<IPAddress> GetListenAddresses() =>
         !options.ListensOnAllAddresses ? options.ListenAddresses

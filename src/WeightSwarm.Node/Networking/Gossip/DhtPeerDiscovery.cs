@@ -25,10 +25,10 @@ internal sealed partial class DhtPeerDiscovery(
         _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<IPEndPoint> _found = [];
-    private readonly OriginAddressPolicy _rule = CreateAddressRule(options);
+    private readonly OutboundAddressPolicy _rule = CreateAddressRule(options);
     private DhtLookupSchedule _schedule = new();
     private NetworkId? _network;
-    private BoundInterface? _bound;
+    private BoundNetworkInterface? _bound;
     private bool _justBootstrapped = true;
 
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
@@ -116,7 +116,7 @@ internal sealed partial class DhtPeerDiscovery(
     /// Creates the filter for addresses found in the DHT. It stops strangers from making this node dial its owner's
     /// LAN, unless the owner configured the DHT, which is then trusted.
     /// </summary>
-    private static OriginAddressPolicy CreateAddressRule(DaemonOptions options) =>
+    private static OutboundAddressPolicy CreateAddressRule(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]

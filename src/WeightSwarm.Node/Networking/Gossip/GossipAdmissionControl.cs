@@ -19,14 +19,14 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     // Handshakes are expensive; limiting them keeps a flood of new peers from delaying established ones.
     private readonly SemaphoreSlim _handshakes = new(2, 2);
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, HostState> _hosts = [];
+    private readonly Dictionary<IPAddress, PerHostAdmissionState> _hosts = [];
     private BanList _bans = new();
     private int _open;
 
     /// <summary>The most connections that may be open in total.</summary>
-    public int MaxConnections { get; init; } = DescriptorBudget.Current.GossipConnections;
+    public int MaxConnections { get; init; } = FileDescriptorBudget.Current.GossipConnections;
 
-    private sealed class HostState
+    private sealed class PerHostAdmissionState
     {
         public TokenBucket Bucket;
         public int Open;
@@ -108,7 +108,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
             {
                 if (_hosts.Count >= MaxAddresses) RemoveIdleHosts(now);
                 if (_hosts.Count >= MaxAddresses) return false;
-                _hosts.Add(address, host = new HostState());
+                _hosts.Add(address, host = new PerHostAdmissionState());
             }
             if (!shared && host.Open >= MaxConnectionsPerHost) return false;
             if (!host.Bucket.TryTake(shared ? _perPrivateAddress : _perHost, 1, now)) return false;

@@ -31,7 +31,8 @@ internal sealed class OutboundGossipCall(
 /// matters: it must hash to the expected node id, if there is one.
 /// </summary>
 internal sealed partial class GossipDialer(
-    X509Certificate2 certificate, GossipAdmissionControl gate, BoundConnector connector, ILogger<GossipDialer> log)
+    X509Certificate2 certificate, GossipAdmissionControl gate, InterfaceBoundConnector connector,
+    ILogger<GossipDialer> log)
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(10), _keepAlive = TimeSpan.FromSeconds(40);
 

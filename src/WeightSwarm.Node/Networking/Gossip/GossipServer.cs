@@ -66,7 +66,7 @@ internal sealed class GossipServer(
     protected override void AddServices(IServiceCollection services) => services
         .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
         .AddSingleton<IConnectionListenerFactory>(
-            new InterfaceListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
+            new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
         .AddGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 

@@ -89,7 +89,7 @@ internal sealed partial class GossipStreamTable(
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
     /// <summary>Tests in the background if a peer accepts connections; tells the protocol state machine.</summary>
-    public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
+    public void DialBack(CoreOutput.DialBackRequest dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
@@ -118,7 +118,7 @@ internal sealed partial class GossipStreamTable(
 
     public void Dispose() => _stopping.Dispose();
 
-    private async Task DialBackAsync(CoreOutput.DialBack dialBack)
+    private async Task DialBackAsync(CoreOutput.DialBackRequest dialBack)
     {
         try
         {

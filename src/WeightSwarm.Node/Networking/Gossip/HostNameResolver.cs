@@ -15,8 +15,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class HostNameResolver(
     DaemonOptions options, NodeStore store, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints,
-    NetworkMembershipService membership, BoundConnector connector, Clock clock, BackgroundFailureHandler failure,
-    ILogger<HostNameResolver> log)
+    NetworkMembershipService membership, InterfaceBoundConnector connector, Clock clock,
+    BackgroundFailureHandler failure, ILogger<HostNameResolver> log)
     : BackgroundLoop(failure)
 {
     /// <summary>Maximum number of stored host names of each kind: user-entered and advertised by members.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class HostNameResolver(
 
     private sealed record Peer(NodeId Node, IPEndPoint Remote, string HostName);
 
-    private sealed record Snapshot(NetworkId Network, IPAddress? Observed, long IntervalMs, List<Peer> Peers);
+    private sealed record ResolverInputs(NetworkId Network, IPAddress? Observed, long IntervalMs, List<Peer> Peers);
 
     /// <summary>Stores names that the owner entered, replacing the oldest if there are too many.</summary>
     public void Remember(NetworkId network, IReadOnlyList<HostAndPort> names)
@@ -60,7 +60,7 @@ internal sealed partial class HostNameResolver(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        var (resolvedMs, previous) = (0L, (Snapshot?)null);
+        var (resolvedMs, previous) = (0L, (ResolverInputs?)null);
         for (; ; await clock.WaitForPollAsync(_pollInterval, stopping))
         {
             if (await inbox.QueryAsync(TakeSnapshot, stopping) is not { } now) continue;
@@ -77,18 +77,18 @@ internal sealed partial class HostNameResolver(
         }
     }
 
-    private static Snapshot? TakeSnapshot(SwarmCore? core)
+    private static ResolverInputs? TakeSnapshot(SwarmCore? core)
     {
         if (core is null) return null;
         List<Peer> peers = [.. core.Peers.Select(
             peer => new Peer(peer.Peer, peer.Remote, core.Nodes.GetValueOrDefault(peer.Peer)?.HostName ?? ""))];
-        var intervalMs = DialRetriesPerLookup * (core.Charter?.Policy.Timings ?? Timings.Real).DialRetryMs;
+        var intervalMs = DialRetriesPerLookup * (core.Charter?.Policy.Timings ?? TimingProfile.Real).DialRetryMs;
         if (peers.Count == 0) intervalMs = Math.Min(intervalMs, AloneIntervalMs);
-        return new Snapshot(core.Network, core.PublicIPv4, intervalMs, peers);
+        return new ResolverInputs(core.Network, core.PublicIPv4, intervalMs, peers);
     }
 
     /// <summary>Saves connected members' host names, which are needed after their gossip records expire.</summary>
-    private void LearnNames(Snapshot now)
+    private void LearnNames(ResolverInputs now)
     {
         // A loopback-only daemon looks up no name that its owner did not enter.
         if (options.IsLoopbackOnly) return;
@@ -109,7 +109,7 @@ internal sealed partial class HostNameResolver(
         }
     }
 
-    private bool IsConnected(PeerHostName name, Snapshot now) => now.Peers.Exists(peer =>
+    private bool IsConnected(PeerHostName name, ResolverInputs now) => now.Peers.Exists(peer =>
         peer.Node == name.Node || _addresses.GetValueOrDefault(name.Name, []).Contains(peer.Remote));
 
     private async Task<IReadOnlyList<IPEndPoint>> ResolveMemberAsync(
@@ -122,7 +122,7 @@ internal sealed partial class HostNameResolver(
         if (found.Length == 0 || await inbox.QueryAsync(core => core?.Network, cancellation) != network) return [];
         var before = _addresses.GetValueOrDefault(member.Name, []);
         _addresses[member.Name] = found;
-        inbox.Post(new CoreInput.Bootstrap(found)
+        inbox.Post(new CoreInput.BootstrapRequested(found)
         {
             DialNow = dialNow || found.Except(before).Any(),
             Replaced = [.. before.Except(found)],

@@ -22,7 +22,7 @@ internal sealed partial class LocalAddressMonitor(
         _boundPollInterval = TimeSpan.FromSeconds(2);
 
     // Read when the service is created, which is before the node first describes itself.
-    private BoundInterface? _bound = BoundInterfaceFinder.Find(options);
+    private BoundNetworkInterface? _bound = BoundInterfaceFinder.Find(options);
 
     protected override Task ExecuteAsync(CancellationToken stopping) =>
         options.IsBound ? FollowInterfaceAsync(stopping) : FollowAllAddressesAsync(stopping);
@@ -34,7 +34,7 @@ internal sealed partial class LocalAddressMonitor(
         while (await timer.WaitForNextTickAsync(stopping))
         {
             if (!options.ListensOnAllAddresses) continue;
-            var now = LocalInterface.ReadAll().SelectMany(i => i.Addresses).Select(a => a.Ip).ToHashSet();
+            var now = LocalNetworkInterface.ReadAll().SelectMany(i => i.Addresses).Select(a => a.Ip).ToHashSet();
             if (now.SetEquals(known)) continue;
             known = now;
             await engine.Engine.ListenAgainAsync(stopping);
@@ -45,7 +45,7 @@ internal sealed partial class LocalAddressMonitor(
     private async Task FollowInterfaceAsync(CancellationToken stopping)
     {
         using (var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
-            if (!LocalInterface.TryRestrict(probe, "lo"))
+            if (!LocalNetworkInterface.TryRestrict(probe, "lo"))
                 LogCannotRestrict(options.ListenText);
         if (_bound is null) LogDown(options.ListenText);
         while (true)
@@ -58,7 +58,7 @@ internal sealed partial class LocalAddressMonitor(
             else LogUp(now.Name, now.Addresses);
             await engine.Engine.ListenAgainAsync(stopping);
             network.RefreshDescription();
-            inbox.Post(new CoreInput.InterfaceChanged());
+            inbox.Post(new CoreInput.NetworkInterfaceChanged());
         }
     }
 

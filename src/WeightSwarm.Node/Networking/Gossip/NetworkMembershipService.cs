@@ -44,7 +44,7 @@ internal sealed class NetworkMembershipService(
     public async Task<IDisposable> LockAsync(CancellationToken cancellation)
     {
         await _membershipLock.WaitAsync(cancellation);
-        return new Unlock(_membershipLock);
+        return new LockReleaser(_membershipLock);
     }
 
     /// <summary>
@@ -54,7 +54,7 @@ internal sealed class NetworkMembershipService(
     /// </summary>
     internal async Task ReplaceAsync(NetworkMembershipChange change)
     {
-        await inbox.StopCoreAsync(core => RecordDraft.SignAll(
+        await inbox.StopCoreAsync(core => UnsignedRecord.SignAll(
             LeaveNetworkPlanner.DraftRetractions(core), key, core.Network,
             store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
@@ -88,17 +88,17 @@ internal sealed class NetworkMembershipService(
     }
 
     /// <summary>Announces that this node's description has changed.</summary>
-    public void RefreshDescription() => inbox.Post(new CoreInput.DescriptionChanged(BuildDescription()));
+    public void RefreshDescription() => inbox.Post(new CoreInput.NodeDescriptionChanged(BuildDescription()));
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     public static ControlException NoCharter() => new(
-        ControlExit.Refused, "no-charter",
+        CommandExitCode.Refused, "no-charter",
         "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
         "connected to another node");
 
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
     public static ControlException NetworkChanged(string model) => new(
-        ControlExit.Incomplete, "network-changed",
+        CommandExitCode.Incomplete, "network-changed",
         $"this node left its network while {model} was being added; to publish it in another network, run the same " +
         "'add' there, which resumes the work");
 
@@ -113,14 +113,14 @@ internal sealed class NetworkMembershipService(
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         return inbox.StartCoreAsync(core,
         [
-            new CoreInput.DescriptionChanged(BuildDescription()),
-            new CoreInput.FolderSearchChanged(IsPending: true),
+            new CoreInput.NodeDescriptionChanged(BuildDescription()),
+            new CoreInput.ReplicaSearchStateChanged(IsPending: true),
             new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
             new CoreInput.AuditsRestored(store.Audits.Load()),
             new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
-            new CoreInput.Bootstrap([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
+            new CoreInput.BootstrapRequested([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
         ]);
     }
 
@@ -148,7 +148,7 @@ internal sealed class NetworkMembershipService(
         };
     }
 
-    private sealed class Unlock(SemaphoreSlim semaphore) : IDisposable
+    private sealed class LockReleaser(SemaphoreSlim semaphore) : IDisposable
     {
         public void Dispose() => semaphore.Release();
     }

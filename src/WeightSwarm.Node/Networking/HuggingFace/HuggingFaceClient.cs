@@ -17,14 +17,14 @@ internal sealed class HuggingFaceClient : IDisposable
     private const int MaxBytes = 64 << 20;
     private const long MaxWaitMs = 60_000, RateLimitWindowMs = 5 * 60_000;
 
-    private readonly OriginHttpClient _http;
+    private readonly RestrictedHttpClient _http;
     private readonly HuggingFaceModelReference _target;
     private readonly string _token;
-    private readonly Func<Timings> _timings;
+    private readonly Func<TimingProfile> _timings;
     private readonly Clock _clock;
 
     public HuggingFaceClient(
-        HuggingFaceModelReference target, string token, DaemonOptions options, Func<Timings> timings, Clock clock)
+        HuggingFaceModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
     {
         (_target, _token, _timings, _clock) = (target, token, timings, clock);
         _http = CreateHttpClient(target.Hub, options);
@@ -35,11 +35,11 @@ internal sealed class HuggingFaceClient : IDisposable
     /// <paramref name="rule"/> allows. It uses no proxy.
     /// </summary>
     public HuggingFaceClient(
-        HuggingFaceModelReference target, string token, OriginAddressPolicy rule, BoundConnector connector,
-        Func<Timings> timings, Clock clock)
+        HuggingFaceModelReference target, string token, OutboundAddressPolicy rule, InterfaceBoundConnector connector,
+        Func<TimingProfile> timings, Clock clock)
     {
         (_target, _token, _timings, _clock) = (target, token, timings, clock);
-        _http = new OriginHttpClient(() => rule, connector);
+        _http = new RestrictedHttpClient(() => rule, connector);
     }
 
     /// <summary>Number of attempts before the server is considered unreachable.</summary>
@@ -55,21 +55,21 @@ internal sealed class HuggingFaceClient : IDisposable
     public bool IsTokenRejected { get; private set; }
 
     /// <summary>Creates the HTTP client for a model server that the owner chose, and its redirect targets.</summary>
-    public static OriginHttpClient CreateHttpClient(HuggingFaceServer hub, DaemonOptions options) =>
+    public static RestrictedHttpClient CreateHttpClient(HuggingFaceServerUrl hub, DaemonOptions options) =>
         new(CreateRouter(hub, options));
 
     /// <summary>
     /// Creates the router for a model server that the owner chose, which uses the owner's proxy. Hugging Face is
     /// restricted to public addresses; another server may be at any address that the daemon can use.
     /// </summary>
-    public static OriginRouter CreateRouter(HuggingFaceServer hub, DaemonOptions options)
+    public static OutboundHttpConnector CreateRouter(HuggingFaceServerUrl hub, DaemonOptions options)
     {
-        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != HuggingFaceServer.Public);
-        var rule = new OriginAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub)
+        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != HuggingFaceServerUrl.Public);
+        var rule = new OutboundAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub)
         {
             VpnPlaceholders = allowsRemote,
         };
-        return new OriginRouter(() => rule, new BoundConnector(options), options.Proxies);
+        return new OutboundHttpConnector(() => rule, new InterfaceBoundConnector(options), options.Proxies);
     }
 
     /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
@@ -96,14 +96,14 @@ internal sealed class HuggingFaceClient : IDisposable
             var (answer, error) = await TryRequestAsync(url, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
-                && (error.Fault == DownloadOriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
+                && (error.Fault == WebSeedErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
             {
-                var waitMs = OriginCircuitBreaker.ComputeBackoffMs(
+                var waitMs = WebSeedCircuitBreaker.ComputeBackoffMs(
                     error, rateLimits++, _timings() with { MaxOriginRetryMs = RateLimitWindowMs });
                 await WaitForRateLimit(TimeSpan.FromMilliseconds(waitMs), cancellation);
                 continue;
             }
-            var backoffMs = OriginCircuitBreaker.ComputeBackoffMs(error, failures++, _timings()) +
+            var backoffMs = WebSeedCircuitBreaker.ComputeBackoffMs(error, failures++, _timings()) +
                 RandomNumberGenerator.GetInt32(100);
             if (failures >= MaxAttempts || backoffMs > MaxWaitMs) throw Unreachable(Describe(error, url));
             await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), _clock.Time, cancellation);
@@ -111,7 +111,7 @@ internal sealed class HuggingFaceClient : IDisposable
     }
 
     /// <summary>Makes one attempt. Returns an error if a retry may succeed, and throws otherwise.</summary>
-    private async Task<(T? Answer, DownloadOriginError? Error)> TryRequestAsync<T>(
+    private async Task<(T? Answer, WebSeedError? Error)> TryRequestAsync<T>(
         Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         try
@@ -128,11 +128,11 @@ internal sealed class HuggingFaceClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (default, new DownloadOriginError(DownloadOriginErrorKind.Stalled, "the server is not responding"));
+            return (default, new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding"));
         }
-        catch (OriginAddressException e)
+        catch (ForbiddenAddressException e)
         {
-            throw new ControlException(ControlExit.Refused, "address-refused", e.Message);
+            throw new ControlException(CommandExitCode.Refused, "address-refused", e.Message);
         }
         catch (ConnectionSetupException e)
         {
@@ -140,7 +140,7 @@ internal sealed class HuggingFaceClient : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
         {
-            return (default, new DownloadOriginError(DownloadOriginErrorKind.Failing, e.Message)
+            return (default, new WebSeedError(WebSeedErrorKind.Failing, e.Message)
             {
                 IsConnectFailure = e.GetBaseException() is SocketException,
             });
@@ -214,12 +214,12 @@ internal sealed class HuggingFaceClient : IDisposable
     }
 
     /// <summary>Describes the last failure of a request, with a remedy.</summary>
-    private string Describe(DownloadOriginError error, Uri url)
+    private string Describe(WebSeedError error, Uri url)
     {
         if (error.RetryAfterMs > 0)
             return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
                 "again later";
-        if (url.IsLoopback || !error.IsConnectFailure && error.Fault != DownloadOriginErrorKind.Stalled)
+        if (url.IsLoopback || !error.IsConnectFailure && error.Fault != WebSeedErrorKind.Stalled)
             return $"{error.Detail}; try again later";
         return _http.Router.SelectProxy(url) is { } proxy
             ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
@@ -228,5 +228,5 @@ internal sealed class HuggingFaceClient : IDisposable
     }
 
     private ControlException Unreachable(string reason) => new(
-        ControlExit.Incomplete, "hub-unreachable", $"could not get {_target.Model} from {_target.Hub}: {reason}");
+        CommandExitCode.Incomplete, "hub-unreachable", $"could not get {_target.Model} from {_target.Hub}: {reason}");
 }

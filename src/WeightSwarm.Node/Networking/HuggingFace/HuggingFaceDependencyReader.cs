@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>Finds the other models that a Hugging Face model depends on, before its weights are downloaded.</summary>
-internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, HuggingFaceServer hub, Clock clock)
+internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, HuggingFaceServerUrl hub, Clock clock)
 {
     // A user is waiting, and this information is optional.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
@@ -17,7 +17,7 @@ internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hugg
         var small = model.Files.Where(file => file.Bytes <= RelatedModelsReader.MaxBytes).Select(file => file.Path)
             .ToList();
         var reader = new RelatedModelsReader(model.Name, [.. model.Files.Select(file => file.Path)]);
-        var origin = Origin.Parse(hub.GetFilesUrl(model.Name, model.Commit), out _);
+        var origin = WebSeedUrl.Parse(hub.GetFilesUrl(model.Name, model.Commit), out _);
         using var deadline = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
@@ -32,7 +32,8 @@ internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hugg
         return reader.Build(model.Card);
     }
 
-    private async Task ReadAsync(RelatedModelsReader reader, Origin origin, string path, CancellationToken cancellation)
+    private async Task ReadAsync(
+        RelatedModelsReader reader, WebSeedUrl origin, string path, CancellationToken cancellation)
     {
         try
         {

@@ -21,21 +21,21 @@ internal static class HuggingFaceErrors
             HttpStatusCode.Forbidden when message.Contains("disabled", StringComparison.OrdinalIgnoreCase) =>
                 Disabled(target),
             HttpStatusCode.NotFound when code == "RevisionNotFound" => new ControlException(
-                ControlExit.NotFound, "no-such-revision",
+                CommandExitCode.NotFound, "no-such-revision",
                 $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"),
             HttpStatusCode.Gone => new ControlException(
-                ControlExit.NotFound, "gone", $"{target.Model} was removed from {target.Hub}"),
+                CommandExitCode.NotFound, "gone", $"{target.Model} was removed from {target.Hub}"),
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new ControlException(
-                ControlExit.NotFound, "no-such-model",
+                CommandExitCode.NotFound, "no-such-model",
                 $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
                 $"without one: check the name, and {RenewToken}"),
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new ControlException(
-                ControlExit.NotFound, "no-such-model",
+                CommandExitCode.NotFound, "no-such-model",
                 $"{target.Hub} has no model {target.Model} that is public: it never existed, or was removed or made " +
                 "private; check the name" + (hasToken ? " and your token" : "")),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new ControlException(
-                ControlExit.Refused, "refused",
+                CommandExitCode.Refused, "refused",
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
                     + (message.Length > 0 ? $": {message}" : "")),
             _ => null,
@@ -44,7 +44,7 @@ internal static class HuggingFaceErrors
 
     /// <summary>The error for a model whose terms must be accepted first.</summary>
     public static ControlException Gated(HuggingFaceModelReference target, bool hasToken) => new(
-        ControlExit.Refused, "gated",
+        CommandExitCode.Refused, "gated",
         $"{target.Model} is a gated model: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
@@ -54,7 +54,7 @@ internal static class HuggingFaceErrors
 
     /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
     public static ControlException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
-        ControlExit.Refused, "gated",
+        CommandExitCode.Refused, "gated",
         $"{target.Model} is a gated model, and {target.Hub} rejected your token, which may have expired: " +
         $"{RenewToken}, accept the model's terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
 
@@ -64,7 +64,8 @@ internal static class HuggingFaceErrors
         $"it; {RenewToken}";
 
     public static ControlException Disabled(HuggingFaceModelReference target) => new(
-        ControlExit.Refused, "disabled", $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
+        CommandExitCode.Refused, "disabled",
+        $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
 
     private static string GetHeader(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out var values) ? string.Join(", ", values) : "";

@@ -43,7 +43,7 @@ internal static class HuggingFaceJsonParser
             throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
         if (IsTrue(root, "private"))
             throw new ControlException(
-                ControlExit.Refused, "private",
+                CommandExitCode.Refused, "private",
                 $"{name} is private, and anyone can copy an added model; publish it on {target.Hub} first");
         if (IsTrue(root, "disabled")) throw HuggingFaceErrors.Disabled(target);
         // The value is "auto", "manual" or false.
@@ -90,7 +90,7 @@ internal static class HuggingFaceJsonParser
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
     public static ControlException NotAHubError(HuggingFaceModelReference target, string reason) => new(
-        ControlExit.Failure, "no-hub", $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
+        CommandExitCode.Failure, "no-hub", $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
 
     private static HuggingFaceFile ReadFile(JsonElement entry, HuggingFaceModelReference target)
     {

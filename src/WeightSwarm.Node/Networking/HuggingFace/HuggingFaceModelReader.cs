@@ -100,10 +100,10 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
 
     private async Task<string?> ReadLicenceAsync(HuggingFaceModel model, CancellationToken cancellation)
     {
-        var files = model.Files.RemoveAll(file => !AccompanyingFiles.IsLicence(file.Path));
-        if (AccompanyingFiles.CoverOnlyCode(files.Select(file => file.Path))) return null;
+        var files = model.Files.RemoveAll(file => !CompanionFileFinder.IsLicence(file.Path));
+        if (CompanionFileFinder.CoverOnlyCode(files.Select(file => file.Path))) return null;
         if (files.Length > MaxLicenceFiles || files.Any(file => file.Bytes > MaxLicenceBytes)
-            || Origin.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
+            || WebSeedUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
         var texts = new List<string>();
         foreach (var file in files)
         {

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <param name="Hub">The hub to contact.</param>
 /// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
 /// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
-internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string Model, string Revision)
+internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string Model, string Revision)
 {
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];
     private static readonly string[] _otherKinds = ["datasets", "spaces", "kernels", "buckets"];
@@ -60,14 +60,14 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
             && LegacyModelNames.Resolve(address.Name) == address.Name;
         var hub = hubOption.Length > 0 ? ParseHub(hubOption, "--hub")
             : isOnRoot ? ParseHub(endpoint, "HF_ENDPOINT")
-            : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServer.Public;
+            : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServerUrl.Public;
         if (IsOwn(hub, ownPort))
             throw ControlException.Usage(
                 "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
                 "specify another server with --hub");
         if (options.IsLoopbackOnly && !IsLoopback(hub))
             throw mayBePath ? CreateNoPathError(model, $"this daemon does not contact {hub}") : new ControlException(
-                ControlExit.Refused, "stays-on-loopback",
+                CommandExitCode.Refused, "stays-on-loopback",
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
                 "start it without --listen, or specify a server on this machine with --hub URL");
         return new HuggingFaceModelReference(hub, address.Name, address.Revision)
@@ -75,14 +75,14 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
             Path = address.Path,
             Tag = tag,
             MayBePath = mayBePath,
-            IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServer.Public
-            || Origin.Parse(endpoint, out _)?.Server == hub.Server,
+            IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServerUrl.Public
+            || WebSeedUrl.Parse(endpoint, out _)?.Server == hub.Server,
         };
     }
 
     /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
     public static ControlException CreateNoPathError(string word, string reason) => new(
-        ControlExit.NotFound, "no-such-path",
+        CommandExitCode.NotFound, "no-such-path",
         $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
@@ -98,28 +98,28 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServer Hub, string M
         IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 
     /// <summary>Whether a model server is on this machine, judging by its URL alone, without a DNS lookup.</summary>
-    public static bool IsLoopback(HuggingFaceServer hub) => hub.Root.DnsSafeHost is var host
+    public static bool IsLoopback(HuggingFaceServerUrl hub) => hub.Root.DnsSafeHost is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private static bool IsOwn(HuggingFaceServer hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
+    private static bool IsOwn(HuggingFaceServerUrl hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
 
     // HF_ENDPOINT is also how tools are pointed at this daemon, which cannot fetch from itself.
-    private static HuggingFaceServer? FromEndpoint(string endpoint, int ownPort) =>
+    private static HuggingFaceServerUrl? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
     /// <summary>Returns a model URL's server; null for a non-URL or Hugging Face (so HF_ENDPOINT applies).</summary>
-    private static HuggingFaceServer? FromPageUrl(string model) =>
+    private static HuggingFaceServerUrl? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             && !_publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
             ? ParseHub(page.GetLeftPart(UriPartial.Authority), "the URL's server") : null;
 
-    private static HuggingFaceServer ParseHub(string url, string source)
+    private static HuggingFaceServerUrl ParseHub(string url, string source)
     {
-        var origin = Origin.Parse(url, out var fault)
+        var origin = WebSeedUrl.Parse(url, out var fault)
             ?? throw ControlException.Usage(
                 "bad-hub", $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
-        return new HuggingFaceServer(new Uri(origin.ToString()));
+        return new HuggingFaceServerUrl(new Uri(origin.ToString()));
     }
 
     // Hubs may have their own rules; this check only ensures that the name is one or two URL segments.

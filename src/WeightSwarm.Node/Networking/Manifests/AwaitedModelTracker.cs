@@ -16,7 +16,7 @@ internal sealed class AwaitedModelTracker(SwarmCoreWorkQueue inbox)
     public IDisposable AddInterest(Hash256 model)
     {
         AdjustCount(model, 1);
-        return new Interest(this, model);
+        return new InterestRegistration(this, model);
     }
 
     private void AdjustCount(Hash256 model, int delta)
@@ -25,11 +25,11 @@ internal sealed class AwaitedModelTracker(SwarmCoreWorkQueue inbox)
         {
             var count = _wanted.GetValueOrDefault(model) + delta;
             _wanted = count > 0 ? _wanted.SetItem(model, count) : _wanted.Remove(model);
-            inbox.Post(new CoreInput.ModelsWanted([.. _wanted.Keys]));
+            inbox.Post(new CoreInput.WantedModelsChanged([.. _wanted.Keys]));
         }
     }
 
-    private sealed class Interest(AwaitedModelTracker tracker, Hash256 model) : IDisposable
+    private sealed class InterestRegistration(AwaitedModelTracker tracker, Hash256 model) : IDisposable
     {
         private bool _isDisposed;
 

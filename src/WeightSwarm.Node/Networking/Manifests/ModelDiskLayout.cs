@@ -95,10 +95,10 @@ internal sealed class ModelDiskLayout
             ? pieces : null;
     }
 
-    private static ModelDiskFile CreateUncut(MetainfoFile file) =>
+    private static ModelDiskFile CreateUncut(MetainfoFileEntry file) =>
         new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<ModelDiskFile> CreatePerSlice(MetainfoFile file, long pieceLength, Entry entry)
+    private static IEnumerable<ModelDiskFile> CreatePerSlice(MetainfoFileEntry file, long pieceLength, Entry entry)
     {
         var end = file.FirstPiece + file.Pieces;
         if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))

@@ -11,11 +11,11 @@ internal static class ModelSourcePeerFinder
 
     /// <summary>Returns the BitTorrent addresses of other online nodes storing or fetching any of the model.</summary>
     public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
-        [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
+        [.. GetSourceNodes(core, model).SelectMany(node => PeerAddressReader.GetTorrentAddresses(core, node))];
 
     /// <summary>Whether another online node that stores or fetches any of the model cannot be dialled.</summary>
     public static bool HasSourceBehindNat(SwarmCore? core, Hash256 model) =>
-        GetSourceNodes(core, model).Any(node => PeerAddresses.IsBehindNat(core, node));
+        GetSourceNodes(core, model).Any(node => PeerAddressReader.IsBehindNat(core, node));
 
     /// <summary>
     /// Returns the BitTorrent addresses of online, dialable nodes that store the model, for ordinary torrent clients.
@@ -28,10 +28,10 @@ internal static class ModelSourcePeerFinder
         if (view is null) return [];
         return [.. view.Holders.Where(h => h.Verified.Count > 0)
             .Where(h => h.Node == core!.Self || IsPresent(core, h.Node))
-            .Where(h => PeerAddresses.GetGossipAddresses(core, h.Node).Count > 0)
+            .Where(h => PeerAddressReader.GetGossipAddresses(core, h.Node).Count > 0)
             .OrderByDescending(h => h.Node == core!.Self).ThenByDescending(h => h.Verified.Count)
             .ThenBy(h => Hash256.Compute([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
-            .SelectMany(h => PeerAddresses.GetTorrentAddresses(core, h.Node))];
+            .SelectMany(h => PeerAddressReader.GetTorrentAddresses(core, h.Node))];
     }
 
     /// <summary>Returns the other online nodes that store part of the model or have part of it in the trash.</summary>

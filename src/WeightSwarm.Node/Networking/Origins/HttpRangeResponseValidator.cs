@@ -14,7 +14,7 @@ internal static class HttpRangeResponseValidator
     private const long MinPartBytes = 64 << 10;
 
     /// <summary>Checks a response before its body is read: it must be the range, a prefix or the whole file.</summary>
-    public static DownloadOriginError? Validate(
+    public static WebSeedError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
         var headers = response.Content.Headers;
@@ -39,34 +39,34 @@ internal static class HttpRangeResponseValidator
     /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
     /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
-    public static DownloadOriginError? CheckPartialDelivery(
-        DownloadOriginError? error, long receivedBytes, bool isComplete)
+    public static WebSeedError? CheckPartialDelivery(
+        WebSeedError? error, long receivedBytes, bool isComplete)
     {
-        if (receivedBytes >= MinPartBytes) return error is { Fault: DownloadOriginErrorKind.Failing } ? null : error;
+        if (receivedBytes >= MinPartBytes) return error is { Fault: WebSeedErrorKind.Failing } ? null : error;
         return error is null && !isComplete
-            ? new DownloadOriginError(
-                DownloadOriginErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
+            ? new WebSeedError(
+                WebSeedErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
             : error;
     }
 
-    public static DownloadOriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    public static WebSeedError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;
         var retryAfterMs = RetryAfterParser.GetDelayMs(response.Headers, now);
         return status switch
         {
-            429 => new DownloadOriginError(
-                DownloadOriginErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
+            429 => new WebSeedError(
+                WebSeedErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
             408 or >= 500 =>
-                new DownloadOriginError(DownloadOriginErrorKind.Failing, $"the server returned {status}", retryAfterMs),
+                new WebSeedError(WebSeedErrorKind.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
-                new DownloadOriginError(DownloadOriginErrorKind.Refused, $"the server returned {status}: access denied")
+                new WebSeedError(WebSeedErrorKind.Refused, $"the server returned {status}: access denied")
                 {
                     IsGated = IsGated(response),
                 },
             404 or 410 =>
-                new DownloadOriginError(
-                    DownloadOriginErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
+                new WebSeedError(
+                    WebSeedErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
             416 => WrongFile("the server's file is shorter than the model's"),
             _ => WrongFile($"the server returned {status}"),
         };
@@ -77,7 +77,7 @@ internal static class HttpRangeResponseValidator
         response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             && response.Headers.TryGetValues("X-Error-Code", out var codes) && codes.Contains("GatedRepo");
 
-    private static DownloadOriginError? ValidateBody(HttpContentHeaders headers, string path)
+    private static WebSeedError? ValidateBody(HttpContentHeaders headers, string path)
     {
         if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
             is { } encoding)
@@ -88,7 +88,7 @@ internal static class HttpRangeResponseValidator
         return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
     }
 
-    private static DownloadOriginError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static WebSeedError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
             return WrongFile("the server sent part of the file without saying which range");
@@ -102,7 +102,7 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static DownloadOriginError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static WebSeedError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
@@ -111,5 +111,5 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static DownloadOriginError WrongFile(string detail) => new(DownloadOriginErrorKind.WrongContent, detail);
+    private static WebSeedError WrongFile(string detail) => new(WebSeedErrorKind.WrongContent, detail);
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Checks piece hashes as a file's bytes stream past, starting at a file offset. The engine verifies every piece
 /// anyway, but does not report which source sent bad data. Pieces whose first byte was not seen are skipped.
 /// </summary>
-internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFile file, long offset) : IDisposable
+internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntry file, long offset) : IDisposable
 {
     private static readonly byte[] _zeros = new byte[64 << 10];
 

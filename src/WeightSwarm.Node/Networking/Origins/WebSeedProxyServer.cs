@@ -11,14 +11,14 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// engine treats any error status as a missing file and follows redirects anywhere, so it is given either exactly the
 /// requested range or no response, which makes it retry.
 /// </summary>
-internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : IsolatedWebServer("web-seed")
+internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : IsolatedWebServer("web-seed")
 {
     private const string Root = "/ws/";
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxRequestBodySize = 0;
-        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.WebSeedConnections;
+        kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.WebSeedConnections;
         kestrel.Listen(IPAddress.Loopback, 0);
     }
 
@@ -50,7 +50,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
         await RelayAsync(context, model, file, range);
     }
 
-    private async Task RelayAsync(HttpContext context, ModelDownloadOriginState model, int file, ByteRange range)
+    private async Task RelayAsync(HttpContext context, ModelWebSeedState model, int file, ByteRange range)
     {
         try
         {
@@ -67,7 +67,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
     }
 
     /// <summary>Finds the model and file from the raw request target, so an escaped slash is not a separator.</summary>
-    private (ModelDownloadOriginState Model, int File)? FindFile(HttpContext context)
+    private (ModelWebSeedState Model, int File)? FindFile(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!target.StartsWith(Root, StringComparison.Ordinal) || target.Contains('?')) return null;

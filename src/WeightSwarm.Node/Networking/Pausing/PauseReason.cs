@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed record PauseReason(string Name, string Description, string Remedy, long? UntilMs = null);
 
 /// <summary>A condition that can pause the node. Implementations must be thread-safe.</summary>
-internal interface IPauseSource
+internal interface IPauseCondition
 {
     /// <summary>Returns the current reason to pause; null if none.</summary>
     PauseReason? Check();

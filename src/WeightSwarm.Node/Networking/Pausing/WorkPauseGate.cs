@@ -7,12 +7,12 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed class WorkPauseGate : IDisposable
 {
     private readonly Lock _lock = new();
-    private readonly IPauseSource[] _sources;
+    private readonly IPauseCondition[] _sources;
     private volatile PauseReason[] _reasons = [];
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _pauseSource = new();
 
-    public WorkPauseGate(IEnumerable<IPauseSource> sources)
+    public WorkPauseGate(IEnumerable<IPauseCondition> sources)
     {
         _sources = [.. sources];
         _open.SetResult();

@@ -22,16 +22,17 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly LiveSettings _settings;
     private readonly Clock _clock;
     private readonly MonthlyTrafficCounter _monthly;
-    private readonly List<LimitedConsumer> _members;
+    private readonly List<RateLimitedConsumer> _members;
     // Outlives a membership, because a consumer may join again with the same counters.
-    private readonly ConditionalWeakTable<IBandwidthConsumer, CountedBytes> _counted = [];
+    private readonly ConditionalWeakTable<IBandwidthConsumer, RecordedTrafficTotals> _counted = [];
     private RateLimitSchedule? _commanded;
 
     public BandwidthLimiter(
         TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
     {
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
-        _members = [new LimitedConsumer(new EngineBandwidth(host.Engine), new CountedBytes(monthly))];
+        _members =
+            [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new RecordedTrafficTotals(monthly))];
         settings.Changed += Wake;
     }
 
@@ -68,7 +69,7 @@ internal sealed class BandwidthLimiter : IDisposable
 
     /// <summary>Makes a torrent engine share the rate limits with the others until the result is disposed of.</summary>
     public Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation) =>
-        JoinAsync(new EngineBandwidth(engine), cancellation);
+        JoinAsync(new TorrentBandwidthConsumer(engine), cancellation);
 
     /// <summary>
     /// Makes a consumer share the rate limits with the others, and counts its traffic, until the result is disposed of.
@@ -77,7 +78,8 @@ internal sealed class BandwidthLimiter : IDisposable
     /// </summary>
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
-        var member = new LimitedConsumer(consumer, _counted.GetValue(consumer, _ => new CountedBytes(_monthly)));
+        var member =
+            new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new RecordedTrafficTotals(_monthly)));
         lock (_lock) _members.Add(member);
         Wake();
         try
@@ -89,7 +91,7 @@ internal sealed class BandwidthLimiter : IDisposable
             Leave(member);
             throw;
         }
-        return new Membership(this, member);
+        return new ConsumerRegistration(this, member);
     }
 
     /// <summary>Brings the monthly total up to date and returns it.</summary>
@@ -168,7 +170,7 @@ internal sealed class BandwidthLimiter : IDisposable
 
     private static bool IsLess(int after, int before) => after != 0 && (before == 0 || after < before);
 
-    private LimitedConsumer[] GetMembers()
+    private RateLimitedConsumer[] GetMembers()
     {
         lock (_lock) return [.. _members];
     }
@@ -180,7 +182,7 @@ internal sealed class BandwidthLimiter : IDisposable
                 _wakeSignal.Release();
     }
 
-    private void Leave(LimitedConsumer member)
+    private void Leave(RateLimitedConsumer member)
     {
         lock (_lock) _members.Remove(member);
         // Blocks, because the caller closes the consumer next. An engine replies within milliseconds.
@@ -188,13 +190,13 @@ internal sealed class BandwidthLimiter : IDisposable
         Wake();
     }
 
-    private sealed class Membership(BandwidthLimiter bandwidth, LimitedConsumer member) : IDisposable
+    private sealed class ConsumerRegistration(BandwidthLimiter bandwidth, RateLimitedConsumer member) : IDisposable
     {
         public void Dispose() => bandwidth.Leave(member);
     }
 
     /// <summary>The part of a consumer's byte counts that is already in the monthly total. Thread-safe.</summary>
-    private sealed class CountedBytes(MonthlyTrafficCounter monthly)
+    private sealed class RecordedTrafficTotals(MonthlyTrafficCounter monthly)
     {
         private readonly Lock _lock = new();
         private long _bytes;
@@ -212,7 +214,7 @@ internal sealed class BandwidthLimiter : IDisposable
     }
 
     /// <summary>A consumer with its share of the rate limits and its recently measured transfer rates.</summary>
-    private sealed class LimitedConsumer(IBandwidthConsumer consumer, CountedBytes counted)
+    private sealed class RateLimitedConsumer(IBandwidthConsumer consumer, RecordedTrafficTotals counted)
     {
         private (long Up, long Down, long Ms)? _last;
 

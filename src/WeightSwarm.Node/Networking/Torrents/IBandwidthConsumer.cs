@@ -13,7 +13,7 @@ internal interface IBandwidthConsumer
 }
 
 /// <summary>A torrent engine as a consumer of bandwidth.</summary>
-internal sealed class EngineBandwidth(ITorrentEngine engine) : IBandwidthConsumer
+internal sealed class TorrentBandwidthConsumer(ITorrentEngine engine) : IBandwidthConsumer
 {
     public async Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)
     {

@@ -33,7 +33,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
         try
         {
-            var share = DescriptorBudget.Current.MainEngine;
+            var share = FileDescriptorBudget.Current.MainEngine;
             Engine = factory.Create(CreateOptions(options, options.TorrentPort, share) with
             {
                 AnnounceOnDemand = true,
@@ -56,7 +56,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     /// sends no traffic off the machine.
     /// </summary>
     public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
-        CreateOptions(options, port: 0, DescriptorBudget.Current.TemporaryEngine);
+        CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine);
 
     /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
     public static TorrentEngineOptions CreateOptions(IPEndPoint listen) => new()
@@ -92,7 +92,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         }
     }
 
-    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, EngineDescriptors share) =>
+    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, EngineDescriptorLimits share) =>
         CreateOptions(new IPEndPoint(options.BindAddress, port)) with
         {
             UsesInternet = !options.IsLoopbackOnly,

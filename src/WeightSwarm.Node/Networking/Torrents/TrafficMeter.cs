@@ -15,10 +15,10 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     private const long MinMs = 400, MaxMs = 30_000;
 
     private readonly SemaphoreSlim _rateLock = new(1, 1);
-    private Reading? _earlier;
+    private ByteCountSample? _earlier;
     private long _savedBytes, _hubBytes;
 
-    private sealed record Reading(long Up, long Down, long Relayed, long Ms);
+    private sealed record ByteCountSample(long Up, long Down, long Relayed, long Ms);
 
     /// <summary>Counts bytes that were downloaded from a hub, which the torrent engine does not see.</summary>
     public void AddHubBytes(long bytes) => Interlocked.Add(ref _hubBytes, bytes);
@@ -69,10 +69,10 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
 
     public void Dispose() => _rateLock.Dispose();
 
-    private async Task<Reading> ReadAsync(CancellationToken cancellation)
+    private async Task<ByteCountSample> ReadAsync(CancellationToken cancellation)
     {
         var counters = await host.Engine.GetCountersAsync(cancellation);
-        return new Reading(
+        return new ByteCountSample(
             counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received) + Interlocked.Read(ref _hubBytes),
             relay.Bytes, clock.Now.MonotonicMs);
     }

@@ -27,7 +27,7 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
     public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
         var behindNat = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n))
+            core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddressReader.IsBehindNat(core, n))
                 .ToList(),
             cancellation);
         var connected = behindNat.Intersect(sessions.Peers);

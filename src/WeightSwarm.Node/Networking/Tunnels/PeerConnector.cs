@@ -25,7 +25,7 @@ internal sealed class PeerConnector(
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;
         var (addresses, hasRelay) = await inbox.QueryAsync(
-            core => (PeerAddresses.GetGossipAddresses(core, peer),
+            core => (PeerAddressReader.GetGossipAddresses(core, peer),
                 TunnelDialer.GetRoutes(core, peer, forData: false).Count > 0),
             cancellation);
         if (addresses.Count == 0 && !hasRelay) return false;

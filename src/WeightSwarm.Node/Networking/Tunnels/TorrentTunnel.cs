@@ -57,7 +57,7 @@ internal sealed class TorrentTunnel : IDisposable
         using var owned = listener;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closed);
         timeout.CancelAfter(_acceptTimeout);
-        var refusing = UtpRefuser.RunAsync((IPEndPoint)listener.LocalEndpoint, timeout.Token);
+        var refusing = UtpConnectionRejecter.RunAsync((IPEndPoint)listener.LocalEndpoint, timeout.Token);
         try
         {
             return await listener.AcceptSocketAsync(timeout.Token);

@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// <see cref="StreamSplice.IsDisconnect"/> returns true.
 /// </summary>
 internal sealed class TunnelTransport(
-    X509Certificate2 certificate, GossipAdmissionControl gate, BoundConnector connector, SwarmCoreWorkQueue inbox)
+    X509Certificate2 certificate, GossipAdmissionControl gate, InterfaceBoundConnector connector,
+    SwarmCoreWorkQueue inbox)
 {
     /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
     public static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
@@ -23,7 +24,7 @@ internal sealed class TunnelTransport(
 
     /// <summary>The slots for tunnels that end at this node, whichever side opened them.</summary>
     public TunnelQuota Quota { get; } =
-        new(DescriptorBudget.Current.Tunnels, Math.Max(2, DescriptorBudget.Current.Tunnels / 8));
+        new(FileDescriptorBudget.Current.Tunnels, Math.Max(2, FileDescriptorBudget.Current.Tunnels / 8));
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
     public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation) =>
@@ -37,7 +38,7 @@ internal sealed class TunnelTransport(
     {
         var addresses = await inbox.QueryAsync(
             core => (core?.Peers ?? []).Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
-                .Select(p => p.Remote).Union(PeerAddresses.GetGossipAddresses(core, member)).ToList(),
+                .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(core, member)).ToList(),
             cancellation);
         var failure = "it has no address";
         foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))

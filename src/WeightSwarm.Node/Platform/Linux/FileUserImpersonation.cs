@@ -47,7 +47,7 @@ public static class FileUserImpersonation
         if (user is null || user.Id == FileOwner.CurrentUserId) return null;
         var (ownGroup, ownGroups) = (Libc.SetFileSystemGroup(Query), new uint[Libc.GetGroups(0, [])]);
         _ = Libc.GetGroups(ownGroups.Length, ownGroups);
-        var undo = new Undo(() =>
+        var undo = new DisposeAction(() =>
         {
             _ = Libc.SetUsers(0, 0, 0);
             _ = Libc.SetPrimaryGroups(ownGroup, ownGroup, ownGroup);
@@ -68,10 +68,10 @@ public static class FileUserImpersonation
     internal static IDisposable ReadAsRoot()
     {
         var before = Libc.SetFileSystemUser(0);
-        return new Undo(() => _ = Libc.SetFileSystemUser(before));
+        return new DisposeAction(() => _ = Libc.SetFileSystemUser(before));
     }
 
-    private sealed class Undo(Action undo) : IDisposable
+    private sealed class DisposeAction(Action undo) : IDisposable
     {
         public void Dispose() => undo();
     }

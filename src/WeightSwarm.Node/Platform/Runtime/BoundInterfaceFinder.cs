@@ -11,18 +11,18 @@ internal static class BoundInterfaceFinder
     /// Returns the interface's current state. Returns null if it is missing, down or without a usable address, or if
     /// the daemon is not bound.
     /// </summary>
-    public static BoundInterface? Find(DaemonOptions options) =>
-        options.IsBound ? Find(options, LocalInterface.ReadAll()) : null;
+    public static BoundNetworkInterface? Find(DaemonOptions options) =>
+        options.IsBound ? Find(options, LocalNetworkInterface.ReadAll()) : null;
 
     /// <inheritdoc cref="Find(DaemonOptions)"/>
-    public static BoundInterface? Find(DaemonOptions options, IReadOnlyList<LocalInterface> all)
+    public static BoundNetworkInterface? Find(DaemonOptions options, IReadOnlyList<LocalNetworkInterface> all)
     {
         var isNamed = options.ListenInterface.Length > 0;
         var found = all.FirstOrDefault(
             i => isNamed ? i.Name == options.ListenInterface : i.Addresses.Any(a => a.Ip.Equals(options.Listen)));
         if (found is null) return null;
         IPAddress[] addresses = isNamed ? SelectAddresses(found) : IsReady(options.Listen) ? [options.Listen] : [];
-        return addresses.Length == 0 ? null : new BoundInterface(found.Name, found.Index, addresses)
+        return addresses.Length == 0 ? null : new BoundNetworkInterface(found.Name, found.Index, addresses)
         {
             IsLoopback = found.IsLoopback,
             LinkChanges = found.ReadLinkChanges(),
@@ -32,7 +32,7 @@ internal static class BoundInterfaceFinder
         };
     }
 
-    private static IPAddress[] SelectAddresses(LocalInterface source)
+    private static IPAddress[] SelectAddresses(LocalNetworkInterface source)
     {
         var own = source.Addresses.Select(a => a.Ip).ToList();
         var ipv4 = source.Addresses.Where(a => a.Ip.AddressFamily == AddressFamily.InterNetwork)

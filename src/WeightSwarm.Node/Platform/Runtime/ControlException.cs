@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>The reason a command failed. The values are the CLI's exit codes.</summary>
-public enum ControlExit
+public enum CommandExitCode
 {
     /// <summary>A general failure.</summary>
     Failure = 1,
@@ -20,20 +20,20 @@ public enum ControlExit
 }
 
 /// <summary>An expected command failure, with an exit code, a stable error code for scripts and a message.</summary>
-public sealed class ControlException(ControlExit exit, string code, string message) : Exception(message)
+public sealed class ControlException(CommandExitCode exit, string code, string message) : Exception(message)
 {
     /// <summary>The CLI's exit code.</summary>
-    public ControlExit Exit => exit;
+    public CommandExitCode Exit => exit;
 
     /// <summary>A stable error code for scripts.</summary>
     public string Code => code;
 
     /// <summary>Creates an error for an invalid command line.</summary>
-    public static ControlException Usage(string code, string message) => new(ControlExit.Usage, code, message);
+    public static ControlException Usage(string code, string message) => new(CommandExitCode.Usage, code, message);
 
     /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon write.</summary>
-    public static ControlException NotWritable(string reason) => new(ControlExit.Failure, "not-writable", reason);
+    public static ControlException NotWritable(string reason) => new(CommandExitCode.Failure, "not-writable", reason);
 
     /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon read.</summary>
-    public static ControlException NotReadable(string reason) => new(ControlExit.Failure, "unreadable", reason);
+    public static ControlException NotReadable(string reason) => new(CommandExitCode.Failure, "unreadable", reason);
 }

@@ -104,6 +104,6 @@ public sealed record DaemonOptions
     public ProxySettings Proxies { get; init; } = new();
 
     /// <summary>Returns a copy of the options that includes the calling CLI process's proxy variables.</summary>
-    internal DaemonOptions WithCallerProxy(ProxyVariables caller) =>
+    internal DaemonOptions WithCallerProxy(ProxyEnvironmentVariables caller) =>
         this with { Proxies = Proxies with { Caller = caller } };
 }

@@ -28,7 +28,7 @@ internal static class NodeIdPrefixResolver
             : NameSuggestions.Find(prefix, ids.Keys,
                 id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));
         throw new ControlException(
-            ControlExit.NotFound, "no-such-node",
+            CommandExitCode.NotFound, "no-such-node",
             $"'{text}' does not match the id of a known {kind} (give at least the first {NodeId.MinPrefixLength} " +
             $"characters); {NameSuggestions.FormatQuestion([.. near.Select(id => ids[id].ShortId)])}`weightswarm " +
             $"{command}` lists them");

@@ -7,17 +7,17 @@ namespace WeightSwarm.Node.Platform.Runtime;
 public sealed record ProxySettings
 {
     /// <summary>The proxy environment variables of the CLI process that made the request.</summary>
-    public ProxyVariables Caller { get; init; } = ProxyVariables.None;
+    public ProxyEnvironmentVariables Caller { get; init; } = ProxyEnvironmentVariables.None;
 
     /// <summary>The settings <c>hub.proxy</c> and <c>hub.no-proxy</c>.</summary>
-    public ProxyVariables Configured { get; init; } = ProxyVariables.None;
+    public ProxyEnvironmentVariables Configured { get; init; } = ProxyEnvironmentVariables.None;
 
     /// <summary>The proxy environment variables that the daemon was started with.</summary>
-    public ProxyVariables Inherited { get; init; } = ProxyVariables.None;
+    public ProxyEnvironmentVariables Inherited { get; init; } = ProxyEnvironmentVariables.None;
 
     /// <summary>Returns the proxy for a URL; null to connect directly, as always for this machine.</summary>
     /// <exception cref="FormatException">The variable that applies is not a proxy's URL.</exception>
-    internal ProxyServer? Select(Uri url)
+    internal ProxyEndpoint? Select(Uri url)
     {
         if (url.IsLoopback || Caller.Bypasses(url) || Configured.Bypasses(url)) return null;
         if (Caller.GetProxyText(url).Length == 0 && Inherited.Bypasses(url)) return null;
@@ -25,15 +25,15 @@ public sealed record ProxySettings
             .Where(text => text.Length > 0).ToList();
         if (texts.Count == 0) return null;
         // The value is not quoted, because it may contain a password.
-        var proxy = ProxyServer.Parse(texts[0]) ?? throw new FormatException(
+        var proxy = ProxyEndpoint.Parse(texts[0]) ?? throw new FormatException(
             $"the proxy in {url.Scheme.ToUpperInvariant()}_PROXY or ALL_PROXY is not a valid URL: use the form " +
             "http://HOST:PORT or socks5://HOST:PORT");
         // A job stores its proxy without the password, which the daemon's own settings may have.
-        var withCredentials = texts.Select(ProxyServer.Parse)
+        var withCredentials = texts.Select(ProxyEndpoint.Parse)
             .FirstOrDefault(other => other is { HasCredentials: true } && other.Address == proxy.Address);
         return (withCredentials ?? proxy) with
         {
-            IsConfigured = ProxyServer.Parse(Configured.GetProxyText(url))?.Address == proxy.Address,
+            IsConfigured = ProxyEndpoint.Parse(Configured.GetProxyText(url))?.Address == proxy.Address,
         };
     }
 }

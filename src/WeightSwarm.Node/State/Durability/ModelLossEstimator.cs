@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
 /// Estimates the probability that a model is lost within a year, which happens when every replica in any one
-/// <see cref="HolderSet"/> is lost. See docs/internals/durability.md for the limitations. Valid for one snapshot of the
-/// network; not thread-safe.
+/// <see cref="CriticalHolderSet"/> is lost. See docs/internals/durability.md for the limitations. Valid for one
+/// snapshot of the network; not thread-safe.
 /// </summary>
 internal sealed class ModelLossEstimator(
     SwarmView view, Instant now, double lifetimeDays, NodeConnectivity? connectivity = null)
@@ -18,7 +18,7 @@ internal sealed class ModelLossEstimator(
     // A 10 Mbit/s uplink that is online two thirds of the time.
     private const double BytesPerHolderDay = 10e6 / 8 * 86_400 * 2 / 3;
 
-    private readonly HolderSetFinder _sets = new(view, now);
+    private readonly CriticalHolderSetFinder _sets = new(view, now);
     private readonly UnplaceableSliceFinder _unwanted = new(view, now, connectivity);
     private readonly SortedDictionary<(int Target, int MaxCopies, double TransferDays), double[]> _solved = [];
 

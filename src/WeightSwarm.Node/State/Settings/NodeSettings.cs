@@ -21,7 +21,7 @@ public sealed class NodeSettings
     private readonly List<SettingValue> _values = [];
     private readonly List<SettingError> _faults = [];
 
-    private NodeSettings(DaemonSettingInputs input)
+    private NodeSettings(DaemonConfigSources input)
     {
         Input = input;
         _file = ConfigFile.Read(input.File, input.IsExplicit);
@@ -44,7 +44,7 @@ public sealed class NodeSettings
     }
 
     /// <summary>The sources that the settings were read from.</summary>
-    public DaemonSettingInputs Input { get; }
+    public DaemonConfigSources Input { get; }
 
     /// <summary>Whether there is a configuration file.</summary>
     public bool HasFile => _file.Exists;
@@ -56,7 +56,7 @@ public sealed class NodeSettings
     public IReadOnlyList<SettingError> Faults { get; }
 
     /// <summary>Reads the settings from all sources.</summary>
-    public static NodeSettings Read(DaemonSettingInputs input) => new(input);
+    public static NodeSettings Read(DaemonConfigSources input) => new(input);
 
     /// <summary>Returns the value of a single-valued setting, or its default if it is not set.</summary>
     public T Get<T>(Setting setting) => (T)GetValue(setting).Values[0];
@@ -96,12 +96,12 @@ public sealed class NodeSettings
     {
         var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);
         var place = new SettingLocation(SettingSource.Environment, sizes.Variable);
-        var (donations, problems) = DonationVariable.Parse(Input.Environment(sizes.Variable) ?? "");
+        var (donations, problems) = DonateEnvironmentVariable.Parse(Input.Environment(sizes.Variable) ?? "");
         _faults.AddRange(problems.Select(problem => new SettingError(place, sizes.Name, "", problem)));
         foreach (var section in GetItems(sizes.Section).ToList())
         {
             var folder = section.FirstOrDefault(value => value.Setting == paths)?.Values[0] as string ?? "";
-            if (donations.Exists(donation => donation.Path == DonationVariable.Normalise(folder)))
+            if (donations.Exists(donation => donation.Path == DonateEnvironmentVariable.Normalise(folder)))
                 _values.RemoveAll(section.Contains);
         }
         var item = _file.Items.Count(section => section.Name == sizes.Section);
@@ -140,7 +140,7 @@ public sealed class NodeSettings
             : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(
             new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name,
-            string.Join(", ", entry.Texts.Select(UrlPasswords.Mask)), problem));
+            string.Join(", ", entry.Texts.Select(UrlPasswordRedactor.Mask)), problem));
         return false;
     }
 

@@ -110,7 +110,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     {
         // Proxies are often written without a scheme.
         Show = text => text.Contains("://", StringComparison.Ordinal)
-            ? UrlPasswords.Mask(text) : UrlPasswords.Mask("x://" + text)["x://".Length..],
+            ? UrlPasswordRedactor.Mask(text) : UrlPasswordRedactor.Mask("x://" + text)["x://".Length..],
     };
 
     /// <summary>The setting type for a web server's root: a <see cref="Uri"/> that ends with a slash.</summary>
@@ -135,7 +135,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         text => LogLevelNames.Known.TryGetValue(text.Trim(), out var level) ? level : null);
 
     /// <summary>Returns a value's text for display, without any password.</summary>
-    public Func<string, string> Show { get; private init; } = UrlPasswords.Mask;
+    public Func<string, string> Show { get; private init; } = UrlPasswordRedactor.Mask;
 
     /// <summary>Formats the error and remedy for a text that <see cref="Read"/> rejects.</summary>
     public string FormatError(string text) => $"'{Show(text)}' is not {Name}: write {Remedy}";

@@ -42,7 +42,7 @@ internal sealed class AuditResultStore
             })));
 
     /// <summary>Saves or deletes the audit state of each given replica.</summary>
-    public void Save(IEnumerable<CoreOutput.SaveAudits> updates)
+    public void Save(IEnumerable<CoreOutput.SaveAuditHistoryRequest> updates)
     {
         var all = updates.ToList();
         if (all.Count == 0) return;

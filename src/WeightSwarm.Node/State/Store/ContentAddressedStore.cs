@@ -124,7 +124,7 @@ internal sealed class ContentAddressedStore
         return hashes;
     }
 
-    /// <summary>Returns the path of a .torrent's <see cref="InfoHashFile"/>.</summary>
+    /// <summary>Returns the path of a .torrent's <see cref="InfoHashCacheFile"/>.</summary>
     public string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
 
     private string GetPath(Hash256 hash)

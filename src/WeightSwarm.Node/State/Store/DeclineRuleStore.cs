@@ -48,7 +48,8 @@ internal sealed class DeclineRuleStore
     public bool Remove(int number) => _database.Write(session =>
     {
         var models = session.Execute(
-            $"DELETE FROM meta WHERE key GLOB '{UnsharedModelStore.Prefix}*' AND value = $number", ("$number", number));
+            $"DELETE FROM meta WHERE key GLOB '{NoLongerSharedModelStore.Prefix}*' AND value = $number",
+            ("$number", number));
         return models + session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
     });
 }

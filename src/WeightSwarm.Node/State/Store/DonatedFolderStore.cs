@@ -11,7 +11,7 @@ internal sealed class DonatedFolderStore
         (_database, _models, _time) = (database, models, time);
 
     /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
-    public required ReaderCacheStore Cache { get; init; }
+    public required CachedSliceStore Cache { get; init; }
 
     /// <summary>Lists all donated folders, oldest first.</summary>
     public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(

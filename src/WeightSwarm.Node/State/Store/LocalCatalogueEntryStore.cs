@@ -60,7 +60,7 @@ internal sealed class LocalCatalogueEntryStore
             _database.Write(session =>
             {
                 if (stored is not null && !HaveSameSlices(stored, entry))
-                    SliceRenumbering.Apply(session, stored, entry);
+                    SliceSizeMigration.Apply(session, stored, entry);
                 return session.Execute(
                     "INSERT OR REPLACE INTO local_entry (model, entry) VALUES ($model, $entry)",
                     ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodyCodec.MapEntry(entry).ToByteArray()));

@@ -16,9 +16,9 @@ internal sealed record LocalModelKey(Hash256 Model, string Folder);
 /// <param name="Bytes">Size.</param>
 /// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
 /// <param name="Inode">Inode number.</param>
-internal sealed record InPlaceFileStamp(string Path, long Bytes, long ModifiedNs, ulong Inode)
+internal sealed record UserFileFingerprint(string Path, long Bytes, long ModifiedNs, ulong Inode)
 {
-    internal static InPlaceFileStamp FromStamp(string path, FileChangeStamp stamp) =>
+    internal static UserFileFingerprint FromStamp(string path, FileChangeStamp stamp) =>
         new(path, stamp.Bytes, stamp.ModifiedNs, stamp.Inode);
 }
 
@@ -27,7 +27,7 @@ internal sealed record InPlaceFileStamp(string Path, long Bytes, long ModifiedNs
 /// own files, seeded where they are, have no donated folder, and only they have file stamps.
 /// </summary>
 internal sealed record LocalModelFolder(
-    LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<InPlaceFileStamp> Files)
+    LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<UserFileFingerprint> Files)
 {
     /// <summary>Whether these are the user's own files: outside any donated folder, and never written to.</summary>
     public bool InPlace => Donation is null;

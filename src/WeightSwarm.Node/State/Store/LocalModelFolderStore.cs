@@ -61,7 +61,7 @@ internal sealed class LocalModelFolderStore
     /// Adds a model with no verified data; <paramref name="donation"/> is null for the owner's own files. An existing
     /// model keeps its verified parts and donated folder, but its file stamps are replaced.
     /// </summary>
-    public void Add(LocalModelKey key, Guid? donation, IEnumerable<InPlaceFileStamp> files) =>
+    public void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
         _database.Write(session =>
     {
         session.Execute(
@@ -158,7 +158,7 @@ internal sealed class LocalModelFolderStore
 
     /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void SaveFiles(LocalModelKey key, IEnumerable<InPlaceFileStamp> files) => _database.Write(session =>
+    public void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) => _database.Write(session =>
     {
         ReplaceFiles(session, key, files);
         return true;
@@ -180,22 +180,22 @@ internal sealed class LocalModelFolderStore
             ? null : row.ReadGuid(3));
 
     private static LocalModelFolder ToLocalModel(
-        ModelRow row, IEnumerable<int> slices, IEnumerable<InPlaceFileStamp> files) =>
+        ModelRow row, IEnumerable<int> slices, IEnumerable<UserFileFingerprint> files) =>
         new(row.Key, row.Donation, SliceSet.Create(slices), [.. files]);
 
     private static List<int> LoadSlices(SqlSession session, long id) =>
         session.Query("SELECT slice FROM local_slice WHERE local_model = $id", row => row.GetInt32(0), ("$id", id));
 
-    private static List<InPlaceFileStamp> LoadFiles(SqlSession session, long id) => session.Query(
+    private static List<UserFileFingerprint> LoadFiles(SqlSession session, long id) => session.Query(
         $"SELECT {FileColumns} FROM local_file WHERE local_model = $id ORDER BY path", ReadFile, ("$id", id));
 
-    private static InPlaceFileStamp ReadFile(SqliteDataReader row) =>
+    private static UserFileFingerprint ReadFile(SqliteDataReader row) =>
         new(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.ReadUnsigned(3));
 
-    private static (long Model, InPlaceFileStamp File) ReadFileAndModelId(SqliteDataReader row) =>
+    private static (long Model, UserFileFingerprint File) ReadFileAndModelId(SqliteDataReader row) =>
         (row.GetInt64(4), ReadFile(row));
 
-    private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<InPlaceFileStamp> files)
+    private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<UserFileFingerprint> files)
     {
         var id = session.Scalar(
             "SELECT id FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key))

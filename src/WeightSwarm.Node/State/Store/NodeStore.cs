@@ -26,11 +26,11 @@ internal sealed class NodeStore : IDisposable
     {
         _database = database;
         Membership = new NetworkMembershipStore(database, time);
-        Sequence = new RecordSequenceStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
+        Sequence = new SequenceNumberStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
         Records = new GossipRecordStore(database);
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
-        Cache = new ReaderCacheStore(database, Models, Entries);
+        Cache = new CachedSliceStore(database, Models, Entries);
         Donations = new DonatedFolderStore(database, Models, time) { Cache = Cache };
         Offers = new CatalogueSubmissionStore(database);
         Ingest = new ImportHashCache(database, time);
@@ -47,13 +47,13 @@ internal sealed class NodeStore : IDisposable
         Pause = new NodePauseRequestStore(database);
         UploadTotal = new UploadTotalStore(database);
         MonthlyTraffic = new MonthlyTrafficStore(database);
-        Shortages = new FreeSpaceShortageStore(database);
+        Shortages = new LowDiskSpaceDurationStore(database);
         Declines = new DeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
         Pins = new PinnedModelStore(database);
-        Unshared = new UnsharedModelStore(database);
-        ConfiguredDonations = new ConfiguredDonatedFolderStore(database);
+        Unshared = new NoLongerSharedModelStore(database);
+        ConfiguredDonations = new ConfiguredDonationStore(database);
         Notices = new NotificationStore(database);
         SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
@@ -104,7 +104,7 @@ internal sealed class NodeStore : IDisposable
     public DatabaseRecoveryInfo? Rescue { get; private set; }
 
     public NetworkMembershipStore Membership { get; }
-    public RecordSequenceStore Sequence { get; }
+    public SequenceNumberStore Sequence { get; }
     public GossipRecordStore Records { get; }
     public DonatedFolderStore Donations { get; }
     public LocalModelFolderStore Models { get; }
@@ -115,7 +115,7 @@ internal sealed class NodeStore : IDisposable
     public KnownPeerStore Peers { get; }
     /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public PeerReputationStore Reputation { get; }
-    public ConfiguredDonatedFolderStore ConfiguredDonations { get; }
+    public ConfiguredDonationStore ConfiguredDonations { get; }
     public NotificationStore Notices { get; }
     public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
@@ -138,16 +138,16 @@ internal sealed class NodeStore : IDisposable
     public MonthlyTrafficStore MonthlyTraffic { get; }
 
     /// <summary>How long each of the owner's volumes has been short of free space.</summary>
-    public FreeSpaceShortageStore Shortages { get; }
+    public LowDiskSpaceDurationStore Shortages { get; }
     /// <summary>The owner's rules for which models not to host.</summary>
     public DeclineRuleStore Declines { get; }
     public PeerChurnStatisticsStore Lifetimes { get; }
     /// <summary>The results of this node's audits of others.</summary>
     public AuditResultStore Audits { get; }
-    public UnsharedModelStore Unshared { get; }
+    public NoLongerSharedModelStore Unshared { get; }
 
     public PinnedModelStore Pins { get; }
-    public ReaderCacheStore Cache { get; }
+    public CachedSliceStore Cache { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 

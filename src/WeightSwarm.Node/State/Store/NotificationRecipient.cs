@@ -31,7 +31,7 @@ internal sealed record NotificationRecipient(string Address, bool IsHeartbeat = 
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
 
     /// <summary>The complete address for its owner, with "***" in place of a webhook's password.</summary>
-    public string MaskedAddress => UrlPasswords.Mask(Address);
+    public string MaskedAddress => UrlPasswordRedactor.Mask(Address);
 
     /// <summary>Parses an address; returns null if it is invalid.</summary>
     public static NotificationRecipient? Parse(string text, bool isHeartbeat = false)

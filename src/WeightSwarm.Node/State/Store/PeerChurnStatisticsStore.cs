@@ -28,10 +28,10 @@ internal sealed class PeerChurnStatisticsStore
     /// window applies.</param>
     public NodeLifetimeObservations Load(long startedMs, long nowMs)
     {
-        var isSettled = nowMs - startedMs >= 2 * Timings.Real.LeaseRenewMs;
+        var isSettled = nowMs - startedMs >= 2 * TimingProfile.Real.LeaseRenewMs;
         return _database.Read(session =>
         {
-            var until = GetLastContactMs(session, isSettled ? nowMs + 1 : startedMs) - Timings.Real.LostMs;
+            var until = GetLastContactMs(session, isSettled ? nowMs + 1 : startedMs) - TimingProfile.Real.LostMs;
             (string, object?)[] bounds = [("$until", until), ("$day", DayMs)];
             var seen = session.Query(
                 $"SELECT count(*), coalesce(sum(last_ms < $until), 0), coalesce(sum({ObservedMsSql}), 0), "
@@ -51,8 +51,8 @@ internal sealed class PeerChurnStatisticsStore
     /// <summary>Deletes nodes not heard from for 30 days, after adding them to the lifetime totals.</summary>
     internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {
-        var beforeMs = nowMs - Timings.Real.LostMs;
-        var until = GetLastContactMs(session, nowMs + 1) - Timings.Real.LostMs;
+        var beforeMs = nowMs - TimingProfile.Real.LostMs;
+        var until = GetLastContactMs(session, nowMs + 1) - TimingProfile.Real.LostMs;
         session.Execute(
             $"UPDATE departure SET nodes = nodes + (SELECT count(*) {ExpiredRowsSql}), departed = departed + "
                 + $"(SELECT coalesce(sum(last_ms < $until), 0) {ExpiredRowsSql}), watched_ms = watched_ms + "

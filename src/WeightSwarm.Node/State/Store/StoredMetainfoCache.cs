@@ -37,7 +37,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     {
         if (!metainfo.HasHashes || store.GetSize(hash) is null) return metainfo;
         _isValid[hash] = true;
-        return Detach(metainfo, hash, InfoHashFile.TryRead(store.GetInfoHashPath(hash), hash));
+        return Detach(metainfo, hash, InfoHashCacheFile.TryRead(store.GetInfoHashPath(hash), hash));
     }
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     public Metainfo? ReadDetached(Hash256 hash)
     {
         if (!_isValid.GetValueOrDefault(hash, true)) return null;
-        var known = InfoHashFile.TryRead(store.GetInfoHashPath(hash), hash);
+        var known = InfoHashCacheFile.TryRead(store.GetInfoHashPath(hash), hash);
         return store.Use(
             hash, bytes => Metainfo.ParseTrusted(bytes, known).Metainfo is { } read ? Detach(read, hash, known) : null);
     }
@@ -77,7 +77,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     {
         var detached = metainfo.WithoutHashes(() => Load(hash));
         if (cached is null && detached.Pieces >= MinPiecesForInfoHashFile)
-            InfoHashFile.TryWrite(store.GetInfoHashPath(hash), hash, detached);
+            InfoHashCacheFile.TryWrite(store.GetInfoHashPath(hash), hash, detached);
         return detached;
     }
 

@@ -9,21 +9,23 @@ namespace WeightSwarm.Node.State.Swarm;
 /// <summary>Ordered queue of inputs and queries for the node's single-threaded replication logic.</summary>
 internal sealed class SwarmCoreWorkQueue
 {
-    private readonly Channel<Work> _work =
-        Channel.CreateUnbounded<Work>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<WorkItem> _work =
+        Channel.CreateUnbounded<WorkItem>(new UnboundedChannelOptions { SingleReader = true });
 
-    internal abstract record Work;
+    internal abstract record WorkItem;
 
-    internal sealed record Input(CoreInput Value, Action? Handled) : Work;
+    internal sealed record Input(CoreInput Value, Action? Handled) : WorkItem;
 
-    internal sealed record Query(Action<SwarmCore?> Run) : Work;
+    internal sealed record Query(Action<SwarmCore?> Run) : WorkItem;
 
-    internal sealed record Marker(Action Reached) : Work;
+    internal sealed record BarrierCallback(Action Reached) : WorkItem;
 
-    internal sealed record StartCore(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done) : Work;
+    internal sealed record StartCoreRequest(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done)
+        : WorkItem;
 
-    internal sealed record StopCore(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
-        : Work;
+    internal sealed record StopCoreRequest(
+        Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
+        : WorkItem;
 
     /// <summary>
     /// A counter that increases whenever the node's protocol state machine is replaced, or stores network rules, a
@@ -31,10 +33,10 @@ internal sealed class SwarmCoreWorkQueue
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    internal ChannelReader<Work> Reader => _work.Reader;
+    internal ChannelReader<WorkItem> Reader => _work.Reader;
 
     public static ControlException NoNetwork() => new(
-        ControlExit.Refused, "no-network",
+        CommandExitCode.Refused, "no-network",
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
 
@@ -45,7 +47,7 @@ internal sealed class SwarmCoreWorkQueue
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
 
     /// <summary>Runs a callback on the replication thread after all earlier items, changing no state.</summary>
-    public void PostMarker(Action reached) => _work.Writer.TryWrite(new Marker(reached));
+    public void PostMarker(Action reached) => _work.Writer.TryWrite(new BarrierCallback(reached));
 
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
@@ -75,7 +77,7 @@ internal sealed class SwarmCoreWorkQueue
     /// <summary>Publishes a signed record to the network; returns once it is stored on disk.</summary>
     public Task PublishAsync(Record record, CancellationToken cancellation)
     {
-        Post(new CoreInput.Publish(record));
+        Post(new CoreInput.RecordPublishRequested(record));
         return QueryAsync(_ => true, cancellation);
     }
 
@@ -83,7 +85,7 @@ internal sealed class SwarmCoreWorkQueue
     public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new StartCore(core, first, done));
+        _work.Writer.TryWrite(new StartCoreRequest(core, first, done));
         return done.Task;
     }
 
@@ -94,7 +96,7 @@ internal sealed class SwarmCoreWorkQueue
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new StopCore(lastRecords, done));
+        _work.Writer.TryWrite(new StopCoreRequest(lastRecords, done));
         return done.Task;
     }
 

@@ -10,18 +10,19 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends scheduled audit challenges to nodes with replicas, and keeps failures as evidence.</summary>
 internal sealed partial class AuditChallengeSender(
-    MerkleLeafChallenger challenger, SliceMerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox, NodeStore store,
+    MerkleLeafChallenger challenger, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox, NodeStore store,
     Clock clock, BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
-    : ProofChallengeSender<CoreOutput.RequestAudit>(inbox, failure)
+    : ProofChallengeSender<CoreOutput.AuditChallengeRequest>(inbox, failure)
 {
     protected override async Task<CoreInput> RunChallengeAsync(
-        CoreOutput.RequestAudit request, CancellationToken cancellation)
+        CoreOutput.AuditChallengeRequest request, CancellationToken cancellation)
     {
         var verdict = await AuditAsync(request, cancellation);
         return new CoreInput.AuditEnded(request.Copy, request.Nonce, verdict.Outcome, verdict.Fault);
     }
 
-    private async Task<ChallengeVerdict> AuditAsync(CoreOutput.RequestAudit request, CancellationToken cancellation)
+    private async Task<ChallengeVerdict> AuditAsync(
+        CoreOutput.AuditChallengeRequest request, CancellationToken cancellation)
     {
         var copy = request.Copy;
         if (await layouts.GetAsync(copy.Model, cancellation) is not { } layout)

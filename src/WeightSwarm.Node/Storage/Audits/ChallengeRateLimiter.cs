@@ -18,7 +18,7 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
 
     /// <summary>Counts one challenge against a peer's limit. Returns false if the limit has been reached.</summary>
-    public bool TryTake(NodeId peer, int leaves = StorageChallengeBlockSelector.MaxLeaves)
+    public bool TryTake(NodeId peer, int leaves = ChallengeLeafSelector.MaxLeaves)
     {
         var cost = leaves == 1 ? 1 : FullCost;
         lock (_lock)

@@ -7,24 +7,25 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges nodes that claim to be fetching a slice to prove their reported download progress.</summary>
 internal sealed partial class FetchProgressChallengeSender(
-    ProofChallengeExchange exchange, SliceMerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
+    ProofChallengeExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
     BackgroundFailureHandler failure,
-    ILogger<FetchProgressChallengeSender> log) : ProofChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)
+    ILogger<FetchProgressChallengeSender> log)
+        : ProofChallengeSender<CoreOutput.FetchProgressChallengeRequest>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;
 
     protected override async Task<CoreInput> RunChallengeAsync(
-        CoreOutput.RequestProgressProof request, CancellationToken cancellation)
+        CoreOutput.FetchProgressChallengeRequest request, CancellationToken cancellation)
     {
         var verdict = await ChallengeAsync(request, cancellation);
         if (verdict.Outcome == StorageChallengeOutcome.Failed)
             LogFault(request.Claim.Holder.ShortId, request.Claim.Slice, request.Claim.Model.ToString(), verdict.Fault);
-        return new CoreInput.ProgressEnded(request.Claim, request.Nonce, verdict.Outcome, verdict.Fault);
+        return new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, verdict.Outcome, verdict.Fault);
     }
 
     private async Task<ChallengeVerdict> ChallengeAsync(
-        CoreOutput.RequestProgressProof request, CancellationToken cancellation)
+        CoreOutput.FetchProgressChallengeRequest request, CancellationToken cancellation)
     {
         var claim = request.Claim;
         if (await layouts.GetAsync(claim.Model, cancellation) is not { } layout)

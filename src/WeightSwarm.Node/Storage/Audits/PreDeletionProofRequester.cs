@@ -10,22 +10,23 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// space to fetch it.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
-    SliceMerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,
+    MerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,
     BackgroundFailureHandler failure, ILogger<PreDeletionProofRequester> log)
-    : ProofChallengeSender<CoreOutput.RequestProof>(inbox, failure)
+    : ProofChallengeSender<CoreOutput.PossessionChallengeRequest>(inbox, failure)
 {
     public const int LeavesPerProof = 3;
 
     protected override async Task<CoreInput> RunChallengeAsync(
-        CoreOutput.RequestProof request, CancellationToken cancellation)
+        CoreOutput.PossessionChallengeRequest request, CancellationToken cancellation)
     {
         var verdict = await ChallengeAsync(request, cancellation);
         if (verdict.Fault.Length > 0) LogFault(request.Holder.ShortId, request.Slice, verdict.Fault);
-        return new CoreInput.ProofEnded(
+        return new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
     }
 
-    private async Task<ChallengeVerdict> ChallengeAsync(CoreOutput.RequestProof request, CancellationToken cancellation)
+    private async Task<ChallengeVerdict> ChallengeAsync(
+        CoreOutput.PossessionChallengeRequest request, CancellationToken cancellation)
     {
         if (await layouts.GetAsync(request.Model, cancellation) is not { } layout)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is not available");

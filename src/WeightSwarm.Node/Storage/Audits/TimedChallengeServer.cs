@@ -20,7 +20,7 @@ internal sealed partial class TimedChallengeServer(
 {
     private readonly TimedAuditRateLimiter _budget = new(clock.Time);
 
-    private sealed record CoreSnapshot(NetworkId Network, bool Held, bool PeerHolds);
+    private sealed record SwarmStateSnapshot(NetworkId Network, bool Held, bool PeerHolds);
 
     protected override TimedHashChallenge? Parse(Challenge message) => TimedHashChallenge.Read(message);
 
@@ -31,7 +31,7 @@ internal sealed partial class TimedChallengeServer(
         TimedHashChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         var snapshot = await inbox.QueryAsync(
-            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new CoreSnapshot(
+            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new SwarmStateSnapshot(
             core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
             core.View?.Find(challenge.Model)?.Holders
                 .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
@@ -50,7 +50,7 @@ internal sealed partial class TimedChallengeServer(
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
-        var runs = TimedChallengeSpanSelector.Select(
+        var runs = TimedHashRangeSelector.Select(
             layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
         try
         {

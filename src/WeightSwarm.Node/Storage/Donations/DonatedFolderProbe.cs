@@ -14,7 +14,7 @@ internal sealed record DonatedFolderProbeResult(
 /// <summary>Checks whether a donated folder can be used right now and, if not, why. Thread-safe.</summary>
 internal sealed class DonatedFolderProbe(NodeId self, IVolumeInspector volumes)
 {
-    private readonly FolderQueryTimeoutRunner _runner = new();
+    private readonly HungFolderGuard _runner = new();
     private readonly ConcurrentDictionary<Guid, DonatedFolderProbeResult> _last = [];
 
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>

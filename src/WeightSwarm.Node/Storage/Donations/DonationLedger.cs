@@ -32,10 +32,10 @@ internal sealed class DonationLedger
         _rules = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
-        Cache = new ReaderCacheSpace(store.Cache);
+        Cache = new CacheEvictionRequests(store.Cache);
     }
 
-    public ReaderCacheSpace Cache { get; }
+    public CacheEvictionRequests Cache { get; }
 
     /// <summary>
     /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). Quota 0

@@ -11,28 +11,28 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
 /// because peers cannot make copies while it is stopped.
 /// </summary>
-internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
+internal sealed class LowSpacePolicy(LowDiskSpaceDurationStore store, Clock clock)
 {
     private const long SaveIntervalMs = 600_000;
 
-    private readonly Dictionary<Guid, Shortage> _shortages = [];
+    private readonly Dictionary<Guid, LowSpacePeriod> _shortages = [];
     private readonly HashSet<Guid> _known = [];
 
-    private sealed record Shortage(long DurationMs, long AtMs, long SavedMs);
+    private sealed record LowSpacePeriod(long DurationMs, long AtMs, long SavedMs);
 
     /// <summary>Returns how long free space may be low before data is given up: an hour in production.</summary>
-    public static long GetGracePeriodMs(Timings timings) => 2 * timings.ReleaseWaitMs;
+    public static long GetGracePeriodMs(TimingProfile timings) => 2 * timings.ReleaseWaitMs;
 
     /// <summary>
     /// Returns how long peers have to copy the data after the grace period, before it is deleted: a week in production.
     /// </summary>
-    public static long GetDeadlineMs(Timings timings) => timings.TrashMs;
+    public static long GetDeadlineMs(TimingProfile timings) => timings.TrashMs;
 
     /// <summary>
     /// Applies the grace period and deadline to a request to free space on a nearly full volume. Returns null during
     /// the grace period. Requests made for other reasons are returned unchanged. Must be called periodically.
     /// </summary>
-    public FreeUpSpaceRequest? Apply(Guid donation, FreeUpSpaceRequest? demand, Timings timings)
+    public FreeUpSpaceRequest? Apply(Guid donation, FreeUpSpaceRequest? demand, TimingProfile timings)
     {
         var now = clock.Now;
         if (demand is not { Reason: SliceDeletionReason.LowSpace })
@@ -42,11 +42,12 @@ internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
             return demand;
         }
         var before = _shortages.GetValueOrDefault(donation)
-            ?? new Shortage(store.Get(donation), now.MonotonicMs, now.MonotonicMs);
+            ?? new LowSpacePeriod(store.Get(donation), now.MonotonicMs, now.MonotonicMs);
         var durationMs = before.DurationMs + now.MonotonicMs - before.AtMs;
         var shouldSave = now.MonotonicMs - before.SavedMs >= SaveIntervalMs;
         if (shouldSave) store.Save(donation, durationMs);
-        _shortages[donation] = new Shortage(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
+        _shortages[donation] =
+            new LowSpacePeriod(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
         var left = GetGracePeriodMs(timings) + GetDeadlineMs(timings) - durationMs;
         return durationMs < GetGracePeriodMs(timings) ? null : demand with { DeadlineUnixMs = now.UnixMs + left };
     }

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class DeleteModelOperation(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
-    IdenticalFileFinder identical, LocalModelSeeder locals, DonationGenerationCounter generations,
+    IdenticalFileFinder identical, LocalModelSeeder locals, FolderRollbackDetector generations,
     LocalReplicaLoader loader, Clock clock, ILogger<DeleteModelOperation> log)
 {
     private const long RetryMs = 60_000;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
 internal sealed partial class LocalReplicaLoader(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, NewReplicaPreparer opener, InPlaceFileServer inPlace, DonatedReplicaLoader donated,
+    ModelTorrentManager torrents, EmptyReplicaCreator opener, UserFileSeeder inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
     /// <summary>
@@ -28,7 +28,7 @@ internal sealed partial class LocalReplicaLoader(
         // Null stands for all donated folders together.
         foreach (var local in all.Where(m => m.InPlace).Append(null)
             .OrderByDescending(m => m?.Verified.Count ?? donatedCount)
-            .ThenBy(m => m is null ? 0 : InPlaceSeedingFolder.FindChanges(m.Key.Folder, m.Files).Length))
+            .ThenBy(m => m is null ? 0 : SeededUserFolder.FindChanges(m.Key.Folder, m.Files).Length))
         {
             try
             {

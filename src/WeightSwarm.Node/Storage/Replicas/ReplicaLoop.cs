@@ -26,7 +26,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class ReplicaLoop(
     ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
     StoredSliceTracker holdings,
-    InPlaceFileServer inPlace, UnrecordedSliceScanner scanner, SliceRepair repair, ModelTorrentManager torrents,
+    UserFileSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair, ModelTorrentManager torrents,
     TorrentEngineEventHandler events,
     StopSharingModelOperation unsharing, DownloadedModelImporter arrivals, FileDeduplicator merger,
     ReplicaStatePoller update,
@@ -62,7 +62,7 @@ internal sealed class ReplicaLoop(
             {
                 // Later pieces must not overtake this event.
                 run = null;
-                queue.Post(new ReplicaWorkQueue.EngineEvent(engineEvent));
+                queue.Post(new ReplicaWorkQueue.TorrentEventReceived(engineEvent));
             }
             else if (run?.TryAppend(piece) != true) queue.Post(run = new VerifiedPieceBatch(piece));
         }
@@ -73,7 +73,7 @@ internal sealed class ReplicaLoop(
         while (true)
         {
             await clock.WaitForPollAsync(_refreshInterval, stopping);
-            queue.Post(new ReplicaWorkQueue.Refresh());
+            queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
         }
     }
 
@@ -83,41 +83,43 @@ internal sealed class ReplicaLoop(
         await Task.Yield();
         await foreach (var work in queue.Reader.ReadAllAsync(stopping))
         {
-            if (work is not ReplicaWorkQueue.Refresh) update.OnActivity();
+            if (work is not ReplicaWorkQueue.PollReplicasRequest) update.OnActivity();
             await DispatchAsync(work, stopping);
         }
     }
 
-    private Task DispatchAsync(ReplicaWorkQueue.Work work, CancellationToken stopping) => work switch
+    private Task DispatchAsync(ReplicaWorkQueue.WorkItem work, CancellationToken stopping) => work switch
     {
-        ReplicaWorkQueue.StartFetch start => StartFetchAsync(start, stopping),
-        ReplicaWorkQueue.StopFetch stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
-        ReplicaWorkQueue.ContentPrepared prepared => fetcher.OnPreparedAsync(prepared, stopping),
+        ReplicaWorkQueue.StartFetchRequest start => StartFetchAsync(start, stopping),
+        ReplicaWorkQueue.StopFetchRequest stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
+        ReplicaWorkQueue.MetadataFetched prepared => fetcher.OnPreparedAsync(prepared, stopping),
         ReplicaWorkQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
-        SliceMover.Completed moved => mover.OnCompletedAsync(moved, stopping),
-        UnrecordedSliceScanner.Completed scanned => scanner.OnScannedAsync(scanned, stopping),
-        ChangedFileVerifier.Completed verified => inPlace.OnVerifiedAsync(verified, stopping),
+        SliceMover.MoveCompleted moved => mover.OnCompletedAsync(moved, stopping),
+        UnrecordedSliceScanner.ScanCompleted scanned => scanner.OnScannedAsync(scanned, stopping),
+        ChangedFileVerifier.FilesVerified verified => inPlace.OnVerifiedAsync(verified, stopping),
         ReplicaWorkQueue.AuditFailed audit => repair.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
-        ReplicaWorkQueue.Invocation call => CompleteAsync(call.Done, call.Run(stopping)),
-        ReplicaWorkQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
+        ReplicaWorkQueue.QueuedCallback call => CompleteAsync(call.Done, call.Run(stopping)),
+        ReplicaWorkQueue.TorrentEventReceived engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
         ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
         ReplicaWorkQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
-        ReplicaWorkQueue.TrashSlices request => MoveToTrashAsync(request, stopping),
-        ReplicaWorkQueue.EvictSlice evict => EvictAsync(evict, stopping),
+        ReplicaWorkQueue.TrashSliceRequest request => MoveToTrashAsync(request, stopping),
+        ReplicaWorkQueue.EvictSliceRequest evict => EvictAsync(evict, stopping),
         ReplicaWorkQueue.SliceChecked found =>
             CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
-        ReplicaWorkQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
-        ReplicaWorkQueue.Ingest ingest => CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
-        ReplicaWorkQueue.Reconcile reconcile => CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
-        ReplicaWorkQueue.ReplaceNetwork replace => reconciler.ReplaceNetworkAsync(replace, stopping),
-        ReplicaWorkQueue.Rebuild rebuild => reconciler.RebuildAsync(rebuild, stopping),
-        ReplicaWorkQueue.Unshare unshare =>
+        ReplicaWorkQueue.SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
+        ReplicaWorkQueue.ImportDownloadRequest ingest =>
+            CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
+        ReplicaWorkQueue.ReconcileReplicasRequest reconcile =>
+            CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
+        ReplicaWorkQueue.SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
+        ReplicaWorkQueue.RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),
+        ReplicaWorkQueue.StopSharingRequest unshare =>
             CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
-        ReplicaWorkQueue.EndDrain end => EndDrain(end),
-        ReplicaWorkQueue.CheckInPlace check => inPlace.CheckAsync(check.Key, stopping),
-        ReplicaWorkQueue.PeerCalled called => DialBackAsync(called, stopping),
-        ReplicaWorkQueue.Refresh => update.RunAsync(stopping),
+        ReplicaWorkQueue.CancelDrainRequest end => EndDrain(end),
+        ReplicaWorkQueue.CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
+        ReplicaWorkQueue.DialBackRequested called => DialBackAsync(called, stopping),
+        ReplicaWorkQueue.PollReplicasRequest => update.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
     };
 
@@ -137,20 +139,20 @@ internal sealed class ReplicaLoop(
 
     // The core may act on a new entry before the next pass sees it, so fetches and releases reconcile their model
     // first.
-    private async Task StartFetchAsync(ReplicaWorkQueue.StartFetch start, CancellationToken stopping)
+    private async Task StartFetchAsync(ReplicaWorkQueue.StartFetchRequest start, CancellationToken stopping)
     {
         await reconciler.RunAsync(start.Model, stopping);
         if (queue.IsStale(start.Model, start.Sequence)) holdings.PublishFailed(start.Model, start.Slice);
         else await fetcher.StartFetchAsync(start.Model, start.Slice, stopping);
     }
 
-    private async Task MoveToTrashAsync(ReplicaWorkQueue.TrashSlices request, CancellationToken stopping)
+    private async Task MoveToTrashAsync(ReplicaWorkQueue.TrashSliceRequest request, CancellationToken stopping)
     {
         await reconciler.RunAsync(request.Release.Model, stopping);
         if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
     }
 
-    private async Task EvictAsync(ReplicaWorkQueue.EvictSlice evict, CancellationToken stopping)
+    private async Task EvictAsync(ReplicaWorkQueue.EvictSliceRequest evict, CancellationToken stopping)
     {
         await reconciler.RunAsync(evict.Model, stopping);
         if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
@@ -159,14 +161,14 @@ internal sealed class ReplicaLoop(
         holdings.PublishEvictionEnded(evict.Model, evict.Slice);
     }
 
-    private async Task DialBackAsync(ReplicaWorkQueue.PeerCalled called, CancellationToken stopping)
+    private async Task DialBackAsync(ReplicaWorkQueue.DialBackRequested called, CancellationToken stopping)
     {
         // The caller may be behind NAT too.
         await engine.Engine.PreferUtpAsync(stopping);
         await torrents.ConnectAsync(called.Model, called.Address, stopping);
     }
 
-    private Task EndDrain(ReplicaWorkQueue.EndDrain end)
+    private Task EndDrain(ReplicaWorkQueue.CancelDrainRequest end)
     {
         end.Done.SetResult(update.EndDrain());
         return Task.CompletedTask;

@@ -17,8 +17,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed partial class ReplicaReconciler(
     NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
     StoredSliceTracker holdings,
-    LocalModelContentResolver resolver, LocalReplicaLoader loader, DonatedReplicaLoader donated,
-    OriginFallbackManager origins, StartupProgress startup, Clock clock, ILogger<ReplicaReconciler> log)
+    LocalModelMetadataResolver resolver, LocalReplicaLoader loader, DonatedReplicaLoader donated,
+    WebSeedFallbackManager origins, StartupProgress startup, Clock clock, ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
@@ -56,7 +56,7 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>Records a model folder that is missing from the database, and starts verifying its files.</summary>
-    public async Task RebuildAsync(ReplicaWorkQueue.Rebuild rebuild, CancellationToken stopping)
+    public async Task RebuildAsync(ReplicaWorkQueue.RegisterReplicaRequest rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
         var loaded = table.Models.GetValueOrDefault(key.Model);
@@ -74,7 +74,7 @@ internal sealed partial class ReplicaReconciler(
     /// <summary>
     /// Moves local replicas to a new network; see <see cref="ReplicaWorkQueue.ReplaceNetworkAsync"/>.
     /// </summary>
-    public async Task ReplaceNetworkAsync(ReplicaWorkQueue.ReplaceNetwork work, CancellationToken stopping)
+    public async Task ReplaceNetworkAsync(ReplicaWorkQueue.SwitchNetworkRequest work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
             if (table.Models.GetValueOrDefault(model) is not { IsShared: false })

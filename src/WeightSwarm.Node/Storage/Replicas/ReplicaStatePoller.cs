@@ -21,8 +21,8 @@ internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
     ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes,
-    AbsentSliceReplacer absent, OriginFallbackManager origins, SliceTrashBin trash, SliceMover mover,
-    DonatedSpaceReturnManager returns, FileDeduplicator merger, ReplicaReconciler reconciler,
+    MissingDiskLossReporter absent, WebSeedFallbackManager origins, SliceTrashBin trash, SliceMover mover,
+    DonatedSpaceReclaimer returns, FileDeduplicator merger, ReplicaReconciler reconciler,
     DeleteModelOperation deletion, StopSharingModelOperation unsharing, UnrecordedSliceScanner scanner, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
@@ -31,7 +31,7 @@ internal sealed class ReplicaStatePoller(
 
     private readonly IdlePollThrottle _throttle = new();
     // The network's timings as of the last release demand.
-    private Timings? _timings;
+    private TimingProfile? _timings;
     private bool _isClockSuspect;
     private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
@@ -79,7 +79,7 @@ internal sealed class ReplicaStatePoller(
 
     /// <summary>Starts the scans of a model's folders that are due.</summary>
     public void Scan(LocalReplica replica, CancellationToken stopping) =>
-        scanner.Update(replica, (_timings ?? Timings.Real).PlanMs, stopping);
+        scanner.Update(replica, (_timings ?? TimingProfile.Real).PlanMs, stopping);
 
     /// <summary>
     /// Cancels the handover of this node's replicas, and returns the number of slices restored from the trash. Requests
@@ -101,7 +101,8 @@ internal sealed class ReplicaStatePoller(
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(
-            core => (core is null ? Timings.Real : core.Charter?.Policy.Timings, core?.ClockSuspectReason is not null),
+            core => (core is null ? TimingProfile.Real : core.Charter?.Policy.Timings,
+                core?.ClockSuspectReason is not null),
             stopping);
         // A joining node does not yet know which of its models the network lists.
         if (timings is null) return;
@@ -121,7 +122,7 @@ internal sealed class ReplicaStatePoller(
             queue.RunInBackground(() => RecountAsync(donations));
     }
 
-    private async Task<ReplicaWorkQueue.Work?> RecountAsync(IEnumerable<DonatedFolderStatus> donations)
+    private async Task<ReplicaWorkQueue.WorkItem?> RecountAsync(IEnumerable<DonatedFolderStatus> donations)
     {
         foreach (var status in donations) await ledger.RecountAsync(status.Donation.Id, CancellationToken.None);
         return null;

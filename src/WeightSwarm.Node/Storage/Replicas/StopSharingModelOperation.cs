@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// in donated folders are deleted once peers prove that they have replicas, or at once if the owner requests deletion.
 /// </summary>
 internal sealed class StopSharingModelOperation(
-    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceFileServer inPlace,
+    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, UserFileSeeder inPlace,
     DonatedDataEraser eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
     /// <summary>Immediately stops serving the owner's files, cancels fetches and clears the model's warnings.</summary>

@@ -58,7 +58,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
         var model = replica.Entry.ModelId;
         holdings.PublishDropped(model);
         foreach (var slice in slices)
-            trash.Put(new CoreOutput.MoveToTrash(model, slice, reason, CopiesLeft: 0, Unproven: true));
+            trash.Put(new CoreOutput.TrashSliceRequest(model, slice, reason, CopiesLeft: 0, Unproven: true));
         holdings.PublishHeld(replica);
         holdings.PublishTrash(replica);
     }

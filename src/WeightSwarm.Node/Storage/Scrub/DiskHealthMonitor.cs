@@ -22,7 +22,7 @@ internal sealed partial class DiskHealthMonitor(
     /// The pieces count only once the whole slice has been read, since until then a replaced file looks like
     /// corruption.
     /// </summary>
-    public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, Timings timings)
+    public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, TimingProfile timings)
     {
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
         var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))

@@ -9,7 +9,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>Returns the network's timings; null while they are unknown or scrubbing is not allowed.</summary>
-internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancellation);
+internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
 /// Re-reads all stored data on schedule and reports corruption. Slices that are due are read in one daily run, which
@@ -42,7 +42,7 @@ internal sealed partial class ScrubLoop(
             while (true)
             {
                 var timings = await getTimings(stopping);
-                await (timings is null ? WaitAsync(Timings.Drill.PlanMs, stopping)
+                await (timings is null ? WaitAsync(TimingProfile.Drill.PlanMs, stopping)
                     : RunIterationAsync(thread, urgent, timings, stopping));
                 progress.Save(force: false);
             }
@@ -57,7 +57,7 @@ internal sealed partial class ScrubLoop(
         Task.Delay(TimeSpan.FromMilliseconds(ms), clock.Time, stopping);
 
     private async Task RunIterationAsync(
-        DiskReaderThread thread, DiskReaderThread urgent, Timings timings, CancellationToken stopping)
+        DiskReaderThread thread, DiskReaderThread urgent, TimingProfile timings, CancellationToken stopping)
     {
         var now = clock.Now.MonotonicMs;
         if (_surveyedMs is not { } surveyed || now - surveyed >= timings.PlanMs)
@@ -75,9 +75,9 @@ internal sealed partial class ScrubLoop(
     /// Refreshes the list of slices to scrub, and reports missing and truncated files. Between daily runs, it queries
     /// the database only after a change, and checks all files only if one in a sample is missing.
     /// </summary>
-    private async Task SurveyAsync(DiskReaderThread thread, Timings timings)
+    private async Task SurveyAsync(DiskReaderThread thread, TimingProfile timings)
     {
-        var runMs = AuditWindows.GetRoundStartMs(key.Id, clock.Now.UnixMs, timings);
+        var runMs = AuditTimeWindows.GetRoundStartMs(key.Id, clock.Now.UnixMs, timings);
         var (isNewRun, requests) = (runMs != _runMs, store.UrgentRequests);
         var models = await thread.RunAsync(ListAvailableModels);
         var hasChanged = models.Count != _surveyed.Count || !models.All(m => IsUnchanged(m.Model));
@@ -133,7 +133,7 @@ internal sealed partial class ScrubLoop(
             CultureInfo.InvariantCulture) ?? folder;
 
     private void RebuildLanes(
-        List<(StoredModelSnapshot Model, string Folder, string Volume)> models, long runMs, Timings timings)
+        List<(StoredModelSnapshot Model, string Folder, string Volume)> models, long runMs, TimingProfile timings)
     {
         foreach (var lane in _lanes.Values) lane.StartListing();
         var reads = progress.GetReadTimes().ToDictionary(read => (read.Key, read.Slice));
@@ -159,14 +159,14 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>Lists a model's slices. Suspect ones, and those for which a re-read is pending, are urgent.</summary>
-    private IEnumerable<ScrubItem> ListItems(
+    private IEnumerable<SliceToScrub> ListItems(
         StoredModelSnapshot model, Dictionary<(LocalModelKey, int), SliceScrubTime> reads)
     {
         var rereadMs = store.GetRereadMs(model.Donation, model.Key.Model);
         foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
         {
             var read = reads.GetValueOrDefault((model.Key, slice));
-            var item = new ScrubItem(
+            var item = new SliceToScrub(
                 model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0, read?.ReadMs);
             yield return model.Suspect.Contains(slice) || item.LastMs < rereadMs ? item with { ReadMs = 0 } : item;
         }
@@ -186,7 +186,7 @@ internal sealed partial class ScrubLoop(
         return true;
     }
 
-    private async Task ReadNextPieceAsync(DiskReaderThread thread, VolumeScrubState lane, Timings timings)
+    private async Task ReadNextPieceAsync(DiskReaderThread thread, VolumeScrubState lane, TimingProfile timings)
     {
         var isLate = ScrubSchedule.IsLate(lane.DueMs, timings.ScrubMs, clock.Now.UnixMs);
         var isUrgent = lane.DueMs == 0;

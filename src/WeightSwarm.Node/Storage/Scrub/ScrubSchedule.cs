@@ -33,7 +33,7 @@ internal static class ScrubSchedule
     /// Returns when a slice is due, in Unix milliseconds. A slice last read after <paramref name="nowMs"/> has an
     /// unknown age and is due now. <paramref name="suspect"/> means that its volume had faults recently.
     /// </summary>
-    public static long GetDueMs(ScrubItem item, long periodMs, long nowMs, bool suspect)
+    public static long GetDueMs(SliceToScrub item, long periodMs, long nowMs, bool suspect)
     {
         if (item.ReadMs == 0) return 0;
         if ((item.ReadMs ?? item.VerifiedMs) > nowMs) return nowMs;
@@ -50,7 +50,7 @@ internal static class ScrubSchedule
     /// <paramref name="runMs"/>, the start of the latest daily run, even if that run was missed. Slices of unknown age
     /// and those on a volume with faults do not wait for a daily run. Times are Unix milliseconds.
     /// </summary>
-    public static long? GetDueMsIfReady(ScrubItem item, long periodMs, long runMs, long nowMs, bool suspect)
+    public static long? GetDueMsIfReady(SliceToScrub item, long periodMs, long runMs, long nowMs, bool suspect)
     {
         var dueMs = GetDueMs(item, periodMs, nowMs, suspect);
         var waitsForRun = !suspect && dueMs > 0 && (item.ReadMs ?? item.VerifiedMs) <= nowMs;
@@ -74,7 +74,7 @@ internal static class ScrubSchedule
     public static long GetPauseMs(long bytes, long busyMs, long rate) =>
         Math.Max(busyMs * PauseFactor, bytes * 1000 / rate - busyMs);
 
-    private static long GetJitter(ScrubItem item, long width) => new SplitMix64(
+    private static long GetJitter(SliceToScrub item, long width) => new SplitMix64(
         item.Key.Model.Prefix ^ SplitMix64.Mix((ulong)item.Slice + 1) ^ SplitMix64.Mix((ulong)item.LastMs))
         .NextBelow(Math.Max(1, width));
 }

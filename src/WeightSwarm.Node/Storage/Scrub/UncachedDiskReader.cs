@@ -36,13 +36,13 @@ internal sealed class UncachedDiskReader : IScrubReader
     public IScrubFile Open(string path, bool followLinks)
     {
         var direct = ScrubSyscalls.Open(path, followLinks, bypassCache: true, out var error);
-        if (direct is not null) return new DirectFile(this, direct, isDirect: true);
+        if (direct is not null) return new DirectIoFile(this, direct, isDirect: true);
         if (error == LinuxFiles.Invalid && ScrubSyscalls.Open(path, followLinks, false, out error) is { } cached)
-            return new DirectFile(this, cached, isDirect: false);
+            return new DirectIoFile(this, cached, isDirect: false);
         throw new IOException($"'{path}' cannot be opened: {LinuxFiles.Describe(error)}", error);
     }
 
-    private sealed class DirectFile(UncachedDiskReader reader, SafeFileHandle handle, bool isDirect) : IScrubFile
+    private sealed class DirectIoFile(UncachedDiskReader reader, SafeFileHandle handle, bool isDirect) : IScrubFile
     {
         public ReadOnlySpan<byte> Read(long offset, int max)
         {

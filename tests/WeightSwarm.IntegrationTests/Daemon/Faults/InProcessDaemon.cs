@@ -40,7 +40,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
-            }, NodeSettings.Read(DaemonSettingInputs.Empty), ReplaceServices, _stop.Token));
+            }, NodeSettings.Read(DaemonConfigSources.Empty), ReplaceServices, _stop.Token));
     }
 
     /// <summary>The state folder.</summary>

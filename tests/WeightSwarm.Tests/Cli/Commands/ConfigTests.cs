@@ -115,5 +115,5 @@ public sealed class ConfigTests : IDisposable
     }
 
     private NodeSettings Read(string text) =>
-        NodeSettings.Read(DaemonSettingInputs.Empty with { File = Write(text), IsExplicit = true });
+        NodeSettings.Read(DaemonConfigSources.Empty with { File = Write(text), IsExplicit = true });
 }

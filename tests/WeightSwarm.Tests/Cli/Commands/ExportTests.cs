@@ -233,7 +233,7 @@ public sealed class ExportTests : IDisposable
         FakeDaemon.Run(_model, ["export", Name, "--to", to, _folder.Path(Store), .. more]);
 
     private ImmutableArray<DiscoveredModel> FindModels(string tool) =>
-        LocalModelSearch.Run([new ExternalToolModelFolder(tool, _folder.Path(Store))]).Models;
+        LocalModelSearch.Run([new ToolCacheFolder(tool, _folder.Path(Store))]).Models;
 
     private string[] ListEntries() =>
         [.. Directory.EnumerateFileSystemEntries(_folder.Path(Store), "*", SearchOption.AllDirectories).Order()];

@@ -99,8 +99,8 @@ public class ServiceTests
     public async Task Install_PackagedUnit_RemovesTheOverridingUnit()
     {
         using var machine = new FakeMachine(programFolder: "/usr/lib/weightswarm");
-        WorldReadableFiles.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
-        WorldReadableFiles.Write(machine.Root + UnitPath, "ReadWritePaths=/mnt/disk2\n");
+        WorldReadableFileWriter.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
+        WorldReadableFileWriter.Write(machine.Root + UnitPath, "ReadWritePaths=/mnt/disk2\n");
         var result = await Run(machine, "install");
         Assert.True(result.Code == 0, result.Error);
         Assert.False(File.Exists(machine.Root + UnitPath));
@@ -113,7 +113,7 @@ public class ServiceTests
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "install")).Code);
-        WorldReadableFiles.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
+        WorldReadableFileWriter.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
         machine.Runs.Clear();
         var run = new CliRun { Machine = machine.Machine with { ProgramFolder = "/usr/lib/weightswarm" } };
         Assert.Equal(0, (await run.RunAsync(["service", "install", "--no-start"])).Code);
@@ -142,9 +142,9 @@ public class ServiceTests
     public async Task Install_WithDotnetInAHomeFolder_CopiesTheRuntime()
     {
         using var machine = new FakeMachine();
-        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/host/fxr/10/libhostfxr.so", "host");
-        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/shared/App/10/App.dll", "shared");
-        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/sdk/10/big.dll", "not needed to run it");
+        WorldReadableFileWriter.Write(machine.Root + "/home/ann/.dotnet/host/fxr/10/libhostfxr.so", "host");
+        WorldReadableFileWriter.Write(machine.Root + "/home/ann/.dotnet/shared/App/10/App.dll", "shared");
+        WorldReadableFileWriter.Write(machine.Root + "/home/ann/.dotnet/sdk/10/big.dll", "not needed to run it");
         var run = new CliRun { Machine = machine.Machine with { DotnetFolder = machine.Root + "/home/ann/.dotnet" } };
         var result = await run.RunAsync(["service", "install"]);
         Assert.True(result.Code == 0, result.Error);

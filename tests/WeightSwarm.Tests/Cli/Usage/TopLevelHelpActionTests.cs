@@ -10,7 +10,7 @@ public sealed class TopLevelHelpActionTests
     {
         using var terminal = new RecordingTerminal();
         var root = new CommandLine(terminal.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0)).Root;
-        var commands = CommandUsage.From(root).Subcommands.Select(command => command.Name).Order();
+        var commands = CommandHelpInfo.From(root).Subcommands.Select(command => command.Name).Order();
         var help = (await CliRun.ExecuteAsync("--help")).Out;
         Assert.Equal(commands, help.Split("Global options:")[0].Split('\n')
             .Where(line => line.StartsWith("  ", StringComparison.Ordinal))

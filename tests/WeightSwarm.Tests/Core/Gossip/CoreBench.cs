@@ -26,7 +26,8 @@ internal sealed class CoreBench
             Buckets = buckets ?? CatalogueShardingRules.Default,
         }, Now);
         if (drill)
-            Publish(Policy.Default with { Timings = Timings.Drill, Domains = FailureDomainRule.Node, Copies = 2 });
+            Publish(
+                Policy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node, Copies = 2 });
     }
 
     public SwarmCore Core { get; }
@@ -55,7 +56,7 @@ internal sealed class CoreBench
     }
 
     public void Publish(Policy policy) =>
-        Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, policy)));
+        Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, policy)));
 
     public static IPEndPoint GetPeerAddress(int peer) => new(new IPAddress([10, 0, (byte)peer, 1]), 7000);
 
@@ -103,10 +104,10 @@ internal sealed class CoreBench
         new() { IHave = new V1.IHave { Ids = { record.Id.Prefix } } };
 
     public static List<V1.Frame> GetFramesTo(IEnumerable<CoreOutput> outputs, SessionId session) =>
-        [.. outputs.OfType<CoreOutput.Send>().Where(s => s.Session == session).Select(s => s.Frame)];
+        [.. outputs.OfType<CoreOutput.SendFrameRequest>().Where(s => s.Session == session).Select(s => s.Frame)];
 
     public static string? GetCloseReason(IEnumerable<CoreOutput> outputs, SessionId session) =>
-        outputs.OfType<CoreOutput.Close>().FirstOrDefault(c => c.Session == session)?.Reason;
+        outputs.OfType<CoreOutput.CloseSessionRequest>().FirstOrDefault(c => c.Session == session)?.Reason;
 
     public WeightSwarm.Core.Protocol.Records.Record NodeRecord(int key, ulong seq = 1, params IPEndPoint[] addresses)
     {

@@ -55,13 +55,15 @@ public sealed class IPv6AddressTests
             _bench.Now.UnixMs, 30_000);
         _bench.Frame(_bench.OpenEstablished(2), CoreBench.Push(record));
 
-        var dialled = _bench.Ticks(10_000).OfType<CoreOutput.Dial>().Select(d => d.Address.ToString()).ToList();
+        var dialled =
+            _bench.Ticks(10_000).OfType<CoreOutput.DialPeerRequest>().Select(d => d.Address.ToString()).ToList();
 
         Assert.Equal(dials, dialled.Contains("[2a02::2]:6890"));
     }
 
     private void Describe(params (IPAddress, int, int)[] endpoints) =>
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([.. endpoints], "", "", false, "1", 1)));
+        _bench.Handle(
+            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([.. endpoints], "", "", false, "1", 1)));
 
     private List<(string, uint, uint)> GetEndpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
         .Select(e => (new IPAddress(e.Ip.Span).ToString(), e.GossipPort, e.Ipv6GossipPort))];

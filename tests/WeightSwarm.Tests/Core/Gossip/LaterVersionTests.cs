@@ -31,7 +31,7 @@ public sealed class LaterVersionTests
         var outputs = _bench.Frame(from, Push(record));
         Assert.Equal(record.Bytes.ToArray(), Assert.Single(GetFramesTo(outputs, to)).Push.Envelopes[0].ToByteArray());
         Assert.Contains(
-            outputs, o => o is CoreOutput.Persist p && p.Record.Bytes.Span.SequenceEqual(record.Bytes.Span));
+            outputs, o => o is CoreOutput.SaveRecordRequest p && p.Record.Bytes.Span.SequenceEqual(record.Bytes.Span));
         var want = new V1.Frame { Want = new V1.Want { Ids = ByteString.CopyFrom(record.Id.ToArray()) } };
         Assert.Equal(
             record.Bytes.ToArray(), GetFramesTo(_bench.Frame(to, want), to).Single().Push.Envelopes[0].ToByteArray());
@@ -102,10 +102,10 @@ public sealed class LaterVersionTests
         var body = RecordBodyCodec.MapCharter("later", Policy.Default);
         (body.Policy.Pace, body.Policy.Domains) = ((V1.PaceName)9, (V1.DomainRule)9);
         var record = TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
-        _bench.Handle(new CoreInput.Publish(record));
+        _bench.Handle(new CoreInput.RecordPublishRequested(record));
         Assert.Equal("later", _bench.Core.Charter!.Name);
         var policy = _bench.Core.Charter.Policy;
-        Assert.Equal((Timings.Real, FailureDomainRule.Subnet), (policy.Timings, policy.Domains));
+        Assert.Equal((TimingProfile.Real, FailureDomainRule.Subnet), (policy.Timings, policy.Domains));
     }
 
     [Fact]
@@ -115,7 +115,8 @@ public sealed class LaterVersionTests
         body.State = (V1.EntryState)9;
         var record = TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, body.InfoHashV2.ToByteArray(), body, issuedMs: _bench.Now.UnixMs);
-        Assert.Contains(_bench.Handle(new CoreInput.Publish(record)), o => o is CoreOutput.Persist);
+        Assert.Contains(
+            _bench.Handle(new CoreInput.RecordPublishRequested(record)), o => o is CoreOutput.SaveRecordRequest);
         Assert.False(RecordBodyCodec.MapEntry(record).Active);
     }
 

@@ -58,7 +58,7 @@ internal sealed class MixedSwarm
 
     public void Publish(Node at, Record record)
     {
-        Handle(at, new CoreInput.Publish(record));
+        Handle(at, new CoreInput.RecordPublishRequested(record));
         Deliver();
     }
 
@@ -81,10 +81,10 @@ internal sealed class MixedSwarm
     private void Handle(Node node, CoreInput input)
     {
         foreach (var output in node.Core.Handle(input, _now))
-            if (output is CoreOutput.Send send && node.Streams.TryGetValue(send.Session, out var stream))
+            if (output is CoreOutput.SendFrameRequest send && node.Streams.TryGetValue(send.Session, out var stream))
                 _sent.Enqueue((stream.Peer, stream.There, node.IsNextVersion ? LaterFrames.Encode(send.Frame)
                     : Google.Protobuf.MessageExtensions.ToByteArray(send.Frame)));
-            else if (output is CoreOutput.Close close)
+            else if (output is CoreOutput.CloseSessionRequest close)
                 _closed.Add($"node {node.Number}: {close.Reason}");
     }
 

@@ -17,7 +17,7 @@ public sealed class MixedSwarmTests
         (_next, _old, _other) =
             (_swarm.Add(isNextVersion: true), _swarm.Add(isNextVersion: false), _swarm.Add(isNextVersion: true));
         _swarm.Publish(
-            _next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Timings = Timings.Drill }));
+            _next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Timings = TimingProfile.Drill }));
     }
 
     /// <summary>Creates records of kind 999 with various subjects, and node records with next-version fields.</summary>
@@ -69,7 +69,7 @@ public sealed class MixedSwarmTests
     {
         _swarm.Connect(_next, _old);
         _swarm.Connect(_old, _other);
-        _swarm.Advance(4 * Timings.Drill.ProbeMs * Timings.Drill.ProbeMisses);
+        _swarm.Advance(4 * TimingProfile.Drill.ProbeMs * TimingProfile.Drill.ProbeMisses);
         Assert.Equal(2, _old.Core.Peers.Count(peer => peer is { Active: true, RttMs: >= 0 }));
         AssertNoClosesOrViolations();
     }

@@ -13,9 +13,9 @@ public sealed class PermanentCatalogueTests
     [Fact]
     public void RunningNode_KeepsItsCatalogueForThirtyYears()
     {
-        _bench.Handle(new CoreInput.Publish(Entry(Founder, "org/model")));
+        _bench.Handle(new CoreInput.RecordPublishRequested(Entry(Founder, "org/model")));
         _bench.Wait(30 * 366 * Day);
-        Assert.Empty(_bench.Ticks(1000).OfType<CoreOutput.Forget>());
+        Assert.Empty(_bench.Ticks(1000).OfType<CoreOutput.DeleteRecordRequest>());
         Assert.Single(_bench.Core.View!.Models);
     }
 
@@ -26,7 +26,7 @@ public sealed class PermanentCatalogueTests
     {
         var session = Connect(keepsCatalogue);
         Assert.Equal(1, ReconcileFromEmpty(session));
-        _bench.Handle(new CoreInput.Publish(Entry(Founder, "org/model")));
+        _bench.Handle(new CoreInput.RecordPublishRequested(Entry(Founder, "org/model")));
         Assert.Equal(2, ReconcileFromEmpty(session));
         _bench.Wait(401 * Day);
         Assert.Equal(expected, ReconcileFromEmpty(session));
@@ -44,7 +44,7 @@ public sealed class PermanentCatalogueTests
         _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)(_bench.Now.UnixMs + offMs) } });
         if (reconciles) ReconcileFromEmpty(session);
         Assert.False(_bench.Core.IsCaughtUp);
-        _bench.Ticks(2 * Timings.Drill.ProbeMs);
+        _bench.Ticks(2 * TimingProfile.Drill.ProbeMs);
         Assert.Equal(expected, _bench.Core.IsCaughtUp);
 
         _bench.SetClock(_bench.Now.UnixMs + 300 * Day);
@@ -56,12 +56,12 @@ public sealed class PermanentCatalogueTests
     public void InheritedWithdrawal_HasOnlyACuratorsForce()
     {
         var entry = EntryValue("org/model");
-        _bench.Handle(new CoreInput.Publish(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
-        _bench.Handle(new CoreInput.Publish(
+        _bench.Handle(new CoreInput.RecordPublishRequested(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
+        _bench.Handle(new CoreInput.RecordPublishRequested(
             CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
                 RecordBodyCodec.CreateInheritedWithdrawal(entry, default))));
         Assert.False(_bench.Core.FindWithdrawal(entry.ModelId)!.ByFounder);
-        _bench.Handle(new CoreInput.Publish(Entry(Bob, "org/model")));
+        _bench.Handle(new CoreInput.RecordPublishRequested(Entry(Bob, "org/model")));
         Assert.NotNull(_bench.Core.View!.Find(entry.ModelId));
     }
 
@@ -72,7 +72,7 @@ public sealed class PermanentCatalogueTests
         bench.Wait(500 * Day);
         var expired = NodeRecord(Bob, 1, Now.UnixMs);
         var outputs = bench.Handle(new CoreInput.RecordsRestored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
-        Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.Forget>()).Record.Id);
+        Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.DeleteRecordRequest>()).Record.Id);
         bench.Frame(bench.OpenEstablished(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);
     }

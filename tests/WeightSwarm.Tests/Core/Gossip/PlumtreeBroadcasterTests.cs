@@ -24,7 +24,7 @@ public sealed class PlumtreeBroadcasterTests
         Assert.Empty(GetFramesTo(outputs, from));
         Assert.Equal([record.Id.Prefix], Assert.Single(GetFramesTo(outputs, lazy)).IHave.Ids);
         Assert.Empty(GetFramesTo(outputs, none));
-        Assert.Contains(outputs, o => o is CoreOutput.Persist p && p.Record.Id == record.Id);
+        Assert.Contains(outputs, o => o is CoreOutput.SaveRecordRequest p && p.Record.Id == record.Id);
     }
 
     [Fact]
@@ -38,8 +38,8 @@ public sealed class PlumtreeBroadcasterTests
         WeightSwarm.Core.Protocol.Records.Record[] later = [_bench.NodeRecord(10), _bench.NodeRecord(11)];
         _bench.Wait(10);
         foreach (var record in later) Assert.Empty(GetFramesTo(_bench.Frame(from, Push(record)), lazy));
-        Assert.Equal(sent.MonotonicMs + Timings.Drill.AnnounceMs, _bench.Core.NextBroadcastMs);
-        _bench.Wait(Timings.Drill.AnnounceMs - 11);
+        Assert.Equal(sent.MonotonicMs + TimingProfile.Drill.AnnounceMs, _bench.Core.NextBroadcastMs);
+        _bench.Wait(TimingProfile.Drill.AnnounceMs - 11);
         Assert.Empty(_bench.Handle(new CoreInput.BroadcastDue()));
         _bench.Wait(1);
         var announced = Assert.Single(GetFramesTo(_bench.Handle(new CoreInput.BroadcastDue()), lazy));
@@ -79,7 +79,7 @@ public sealed class PlumtreeBroadcasterTests
             Assert.Equal(_bench.Now.MonotonicMs + waitMs, _bench.Core.NextBroadcastMs);
             _bench.Wait(waitMs);
             var outputs = _bench.Handle(new CoreInput.BroadcastDue());
-            Assert.Equal(announcer, Assert.IsType<CoreOutput.Send>(Assert.Single(outputs)).Session);
+            Assert.Equal(announcer, Assert.IsType<CoreOutput.SendFrameRequest>(Assert.Single(outputs)).Session);
             Assert.Equal([record.Id.Prefix], GetFramesTo(outputs, announcer).Single().Graft.Ids);
         }
         _bench.Wait(250);
@@ -102,7 +102,7 @@ public sealed class PlumtreeBroadcasterTests
     public void Push_OldRecord_IsOnlyAnnounced_EvenToEagerLinks()
     {
         WeightSwarm.Core.Protocol.Records.Record[] records = [_bench.NodeRecord(9), _bench.NodeRecord(10)];
-        _bench.Wait(Timings.Drill.ClockSkewMs - 2_400);
+        _bench.Wait(TimingProfile.Drill.ClockSkewMs - 2_400);
         var (from, eager) = OpenReconciledLinks();
         Assert.NotNull(Assert.Single(GetFramesTo(_bench.Frame(from, Push(records[0])), eager)).Push);
         _bench.Wait(1);
@@ -114,7 +114,7 @@ public sealed class PlumtreeBroadcasterTests
     public void Push_ManyOldRecords_AreReconciledInsteadOfAnnounced()
     {
         var records = Enumerable.Range(9, 1_500).Select(key => _bench.NodeRecord(key)).ToList();
-        _bench.Wait(Timings.Drill.ClockSkewMs);
+        _bench.Wait(TimingProfile.Drill.ClockSkewMs);
         var (from, eager) = OpenReconciledLinks();
         List<CoreOutput> outputs = [];
         foreach (var batch in records.Chunk(100)) outputs.AddRange(_bench.Frame(from, Push([.. batch])));
@@ -129,7 +129,7 @@ public sealed class PlumtreeBroadcasterTests
     public void Reconcile_WhileCatchingUpFromAnotherPeer_IsDeferred()
     {
         var record = _bench.NodeRecord(9);
-        _bench.Wait(Timings.Drill.ClockSkewMs);
+        _bench.Wait(TimingProfile.Drill.ClockSkewMs);
         var (source, other) = OpenReconciledLinks();
         _bench.Frame(source, Push(record));
         var open = new RecordSetReconciler(new RecordReconciliationIndex())
@@ -152,7 +152,7 @@ public sealed class PlumtreeBroadcasterTests
         Assert.DoesNotContain(
             GetFramesTo(_bench.Frame(first, Push(_bench.NodeRecord(10))), second), f => f.Push is not null);
         Assert.Empty(GetFramesTo(_bench.Frame(second, Push(record)), second));
-        _bench.Wait(Timings.Drill.GraftMs);
+        _bench.Wait(TimingProfile.Drill.GraftMs);
         Assert.NotNull(Assert.Single(GetFramesTo(_bench.Frame(second, Push(record)), second)).Prune);
     }
 
@@ -186,7 +186,8 @@ public sealed class PlumtreeBroadcasterTests
     {
         var lazy = _bench.OpenLink(2);
         _bench.Frame(lazy, new V1.Frame { Prune = new V1.Prune() });
-        var outputs = _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "a/b")));
+        var outputs =
+            _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "a/b")));
         Assert.Single(GetFramesTo(outputs, lazy), f => f.Push is not null);
     }
 
@@ -271,7 +272,7 @@ public sealed class PlumtreeBroadcasterTests
         var session = _bench.OpenLink(2);
         var ahead = TestRecords.NodeRecord(
             TestRecords.Alice, (ulong)_bench.Now.UnixMs + 4_000, _bench.Now.UnixMs, 30_000, free: 77);
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "test", 0)));
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "test", 0)));
         _bench.Frame(session, Push(ahead));
         _bench.Ticks(300);
         var own = _bench.Core.Records.Single(r => r.Author == TestRecords.Alice.Id);

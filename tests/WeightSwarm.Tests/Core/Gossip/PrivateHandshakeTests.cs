@@ -26,7 +26,8 @@ public sealed class PrivateHandshakeTests
     {
         var bench = hasCharter ? _bench : new CoreBench(drill: false);
         var (session, opened) = bench.Open(2);
-        var published = bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
+        var published =
+            bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "org/model")));
         List<CoreOutput> outputs = [.. opened, .. published, .. bench.Ticks(15_000)];
         Assert.Empty(GetFramesTo(outputs, session));
         Assert.Equal("silent", GetCloseReason(outputs, session));

@@ -28,8 +28,8 @@ public sealed class RedialTests
     {
         DialNow(_address);
         _bench.Handle(new CoreInput.DialFailed(_address));
-        _bench.Handle(new CoreInput.Bootstrap([_other]) { Replaced = [_address] });
-        Assert.Equal([_other], _bench.Ticks(20_000).OfType<CoreOutput.Dial>().Select(dial => dial.Address));
+        _bench.Handle(new CoreInput.BootstrapRequested([_other]) { Replaced = [_address] });
+        Assert.Equal([_other], _bench.Ticks(20_000).OfType<CoreOutput.DialPeerRequest>().Select(dial => dial.Address));
     }
 
     [Fact]
@@ -46,11 +46,12 @@ public sealed class RedialTests
     public void InterfaceChanged_ClosesStreams()
     {
         var session = _bench.OpenEstablished(2, outbound: true);
-        Assert.NotNull(CoreBench.GetCloseReason(_bench.Handle(new CoreInput.InterfaceChanged()), session));
+        Assert.NotNull(CoreBench.GetCloseReason(_bench.Handle(new CoreInput.NetworkInterfaceChanged()), session));
         Assert.Empty(_bench.Core.Peers);
     }
 
     private List<IPEndPoint> DialNow(IPEndPoint address) =>
-        [.. _bench.Handle(new CoreInput.Bootstrap([address]) { DialNow = true }).OfType<CoreOutput.Dial>()
+        [.. _bench.Handle(new CoreInput.BootstrapRequested([address]) { DialNow = true })
+            .OfType<CoreOutput.DialPeerRequest>()
             .Select(dial => dial.Address)];
 }

@@ -29,7 +29,7 @@ public sealed class RelayedSessionTests
         Assert.True(Assert.Single(_bench.Core.Peers).IsRelayed);
         Assert.Null(_bench.Core.PublicIPv4);
         Assert.False(_bench.Core.IsBehindNat);
-        Assert.Empty(outputs.OfType<CoreOutput.DialBack>());
+        Assert.Empty(outputs.OfType<CoreOutput.DialBackRequest>());
         Assert.Empty(outputs.OfType<CoreOutput.PeerReached>());
         Assert.Empty(CoreBench.GetFramesTo(outputs, _relayed).Single(f => f.Hello is not null).Hello.ObservedIp);
     }

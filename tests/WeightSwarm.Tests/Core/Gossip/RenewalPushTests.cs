@@ -55,8 +55,8 @@ public sealed class RenewalPushTests
     public void Push_RenewedRecord_IsAcceptedOnlyAfterItsRenewal()
     {
         var from = _bench.OpenLink(2);
-        Assert.Empty(_bench.Frame(from, Push(_node)).OfType<CoreOutput.Persist>());
-        Assert.Equal(2, _bench.Frame(from, Push(_renewal, _node)).OfType<CoreOutput.Persist>().Count());
+        Assert.Empty(_bench.Frame(from, Push(_node)).OfType<CoreOutput.SaveRecordRequest>());
+        Assert.Equal(2, _bench.Frame(from, Push(_renewal, _node)).OfType<CoreOutput.SaveRecordRequest>().Count());
         Assert.True(_bench.Core.Nodes.ContainsKey(_author.Id));
     }
 
@@ -94,7 +94,7 @@ public sealed class RenewalPushTests
         ReceiveAllRecords();
         var to = _bench.OpenEstablished(3);
         _bench.Frame(to, Want(_node));
-        _bench.Wait(Timings.Drill.ReconcileMs / 2);
+        _bench.Wait(TimingProfile.Drill.ReconcileMs / 2);
         Assert.Equal([_renewal.Id, _node.Id], GetPushedIds(_bench.Frame(to, Want(_node)), to));
     }
 

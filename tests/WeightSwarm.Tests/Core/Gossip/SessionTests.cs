@@ -134,27 +134,27 @@ public sealed class SessionTests
     [Fact]
     public void Bootstrap_IsDialledOnceAndNotAgainWhileConnected()
     {
-        _bench.Handle(new CoreInput.Bootstrap([GetPeerAddress(2)]));
-        Assert.Equal(GetPeerAddress(2), Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>()).Address);
+        _bench.Handle(new CoreInput.BootstrapRequested([GetPeerAddress(2)]));
+        Assert.Equal(GetPeerAddress(2), Assert.Single(_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>()).Address);
         var session = _bench.OpenEstablished(2, outbound: true);
         for (var second = 0; second < 10; second++)
         {
-            Assert.Empty(_bench.Ticks(1_000).OfType<CoreOutput.Dial>());
+            Assert.Empty(_bench.Ticks(1_000).OfType<CoreOutput.DialPeerRequest>());
             _bench.Frame(session, new V1.Frame { Ping = new V1.Ping() });
         }
         _bench.Handle(new CoreInput.SessionClosed(session));
-        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
+        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>());
     }
 
     [Fact]
     public void FailedDial_IsRetriedWithBackoff()
     {
-        _bench.Handle(new CoreInput.Bootstrap([GetPeerAddress(2)]));
+        _bench.Handle(new CoreInput.BootstrapRequested([GetPeerAddress(2)]));
         List<long> waits = [];
         for (var attempt = 0; attempt < 7; attempt++)
         {
             var start = _bench.Now.MonotonicMs;
-            while (!_bench.Ticks(100).OfType<CoreOutput.Dial>().Any())
+            while (!_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>().Any())
                 Assert.True(_bench.Now.MonotonicMs - start < 60_000, $"no dial within a minute, attempt {attempt}");
             waits.Add(_bench.Now.MonotonicMs - start);
             _bench.Handle(new CoreInput.DialFailed(GetPeerAddress(2)));
@@ -186,7 +186,7 @@ public sealed class SessionTests
     public void DiscoveredAddress_ReachedOnce_IsKept()
     {
         _bench.Handle(new CoreInput.AddressesDiscovered([GetPeerAddress(2)]));
-        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
+        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>());
         _bench.Handle(new CoreInput.SessionClosed(_bench.OpenEstablished(2, outbound: true)));
         Assert.True(CountFailedDials(120) > 5);
     }
@@ -218,7 +218,7 @@ public sealed class SessionTests
     {
         var count = 0;
         for (var tick = 0; tick < seconds * 10; tick++)
-            foreach (var dial in _bench.Ticks(100).OfType<CoreOutput.Dial>())
+            foreach (var dial in _bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>())
             {
                 count++;
                 _bench.Handle(new CoreInput.DialFailed(dial.Address));

@@ -19,7 +19,7 @@ public sealed class StaleAddressTests
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");
 
-        _bench.Handle(new CoreInput.Bootstrap([invite]));
+        _bench.Handle(new CoreInput.BootstrapRequested([invite]));
 
         Assert.Contains(invite, TimeOutDials(rounds: 2));
     }
@@ -34,9 +34,10 @@ public sealed class StaleAddressTests
         Assert.All(Enumerable.Range(7001, 256), port =>
         {
             var (bench, live) = (new CoreBench(drill: false), new IPEndPoint(dead.Address, port));
-            bench.Handle(new CoreInput.Bootstrap([dead]));
-            bench.Handle(isFromAnInvite ? new CoreInput.Bootstrap([live]) : new CoreInput.AddressesDiscovered([live]));
-            Assert.Contains(live, bench.Ticks(100).OfType<CoreOutput.Dial>().Select(dial => dial.Address));
+            bench.Handle(new CoreInput.BootstrapRequested([dead]));
+            bench.Handle(
+                isFromAnInvite ? new CoreInput.BootstrapRequested([live]) : new CoreInput.AddressesDiscovered([live]));
+            Assert.Contains(live, bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>().Select(dial => dial.Address));
         });
     }
 
@@ -44,8 +45,8 @@ public sealed class StaleAddressTests
     public void Address_WhoseConnectionThisNodeRejected_IsDialledAgain()
     {
         var address = CoreBench.GetPeerAddress(2);
-        _bench.Handle(new CoreInput.Bootstrap([address]));
-        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
+        _bench.Handle(new CoreInput.BootstrapRequested([address]));
+        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>());
         // Four streams per peer are the limit.
         for (var stream = 0; stream < 4; stream++) _bench.Open(2);
 
@@ -59,7 +60,7 @@ public sealed class StaleAddressTests
     {
         List<IPEndPoint> dialled = [];
         for (var round = 0; round < rounds; round++)
-            foreach (var dial in _bench.Ticks(ConnectTimeoutMs).OfType<CoreOutput.Dial>())
+            foreach (var dial in _bench.Ticks(ConnectTimeoutMs).OfType<CoreOutput.DialPeerRequest>())
             {
                 dialled.Add(dial.Address);
                 _bench.Handle(new CoreInput.DialFailed(dial.Address));

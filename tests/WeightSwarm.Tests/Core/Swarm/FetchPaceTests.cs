@@ -20,10 +20,10 @@ public sealed class FetchPaceTests
 {
     private const long Second = 1_000, GiB = 1L << 30;
 
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly CoreBench _bench = new(drill: false);
-    private readonly List<CoreOutput.StartFetch> _running = [];
+    private readonly List<CoreOutput.StartFetchRequest> _running = [];
     private readonly SessionId _peer;
     private Entry _entry = SwarmFixture.Model(0, slices: 1);
     private bool _answersReconciliation = true;
@@ -31,7 +31,7 @@ public sealed class FetchPaceTests
     public FetchPaceTests()
     {
         _bench.Publish(Policy.Default with { Timings = _timings, Domains = FailureDomainRule.Node, Copies = 2 });
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.CapacityChanged(90 * GiB, 90 * GiB, 90 * GiB));
         _peer = _bench.OpenLink(2);
         Push(TestRecords.NodeRecord(TestRecords.Bob, 1, _bench.Now.UnixMs));
@@ -77,12 +77,12 @@ public sealed class FetchPaceTests
     [Fact]
     public void Startup_WaitsForTheFolderSearch()
     {
-        _bench.Handle(new CoreInput.FolderSearchChanged(IsPending: true));
+        _bench.Handle(new CoreInput.ReplicaSearchStateChanged(IsPending: true));
         StartWithModel(slices: 1);
         Assert.Empty(_running);
         Assert.True(_bench.Core.AwaitsFolderSearch);
 
-        _bench.Handle(new CoreInput.FolderSearchChanged(IsPending: false));
+        _bench.Handle(new CoreInput.ReplicaSearchStateChanged(IsPending: false));
         Advance(10 * Second);
         Assert.Single(_running);
     }
@@ -92,9 +92,9 @@ public sealed class FetchPaceTests
     {
         StartWithModel(slices: 1);
         FinishFetches();
-        _bench.Handle(new CoreInput.Publish(
+        _bench.Handle(new CoreInput.RecordPublishRequested(
             TestRecords.Charter(TestRecords.Founder, seq: 2, _bench.Core.Charter!.Policy with { Copies = 1 })));
-        _bench.Handle(new CoreInput.ReleaseDemanded([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Drain, long.MaxValue, null, _bench.Core.Held)]));
         Advance(2 * _timings.PlanMs);
 
@@ -235,7 +235,7 @@ public sealed class FetchPaceTests
 
     private void Answer(IReadOnlyList<CoreOutput> outputs)
     {
-        _running.AddRange(outputs.OfType<CoreOutput.StartFetch>());
+        _running.AddRange(outputs.OfType<CoreOutput.StartFetchRequest>());
         foreach (var frame in CoreBench.GetFramesTo(outputs, _peer))
         {
             if (frame.Ping is { } ping)

@@ -13,7 +13,7 @@ public sealed class FetchRequestTests
     public void ReaderRequest_StartsAFetch_UnlessTheModelIsDeclined(string model, bool starts)
     {
         var bench = new CoreBench();
-        bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)
         {
             Declines = [new ModelDeclineRule { Name = "org/declined" }],
         }));
@@ -22,6 +22,7 @@ public sealed class FetchRequestTests
         var outputs = bench.Handle(new CoreInput.FetchRequested(entry, 0));
 
         Assert.Equal(
-            starts ? [new CoreOutput.StartFetch(entry.ModelId, 0)] : [], outputs.OfType<CoreOutput.StartFetch>());
+            starts ? [new CoreOutput.StartFetchRequest(entry.ModelId, 0)] : [],
+            outputs.OfType<CoreOutput.StartFetchRequest>());
     }
 }

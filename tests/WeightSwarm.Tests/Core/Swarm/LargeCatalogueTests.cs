@@ -26,7 +26,7 @@ public sealed class LargeCatalogueTests
     {
         var before = bench.Core.Plan;
         bench.Handle(new CoreInput.CapacityChanged(1, 1, 1));
-        bench.Ticks(Timings.Real.PlanMs);
+        bench.Ticks(TimingProfile.Real.PlanMs);
         Assert.NotSame(before, bench.Core.Plan);
     });
 
@@ -42,9 +42,9 @@ public sealed class LargeCatalogueTests
     [Fact]
     public void OriginScheduler_ParsesEachAddressOnce()
     {
-        var (bench, scheduler) = (Start(CreateEntries(Large)), new OriginCheckScheduler());
+        var (bench, scheduler) = (Start(CreateEntries(Large)), new UpstreamCheckScheduler());
         var first = CountBytes(() => scheduler.TakeNextTask(bench.Core.View!, bench.Now));
-        var later = bench.Now.Plus(Timings.Real.OriginStepMs);
+        var later = bench.Now.Plus(TimingProfile.Real.OriginStepMs);
         Assert.InRange(CountBytes(() => Assert.NotNull(scheduler.TakeNextTask(bench.Core.View!, later))), 0, first / 5);
     }
 
@@ -74,8 +74,8 @@ public sealed class LargeCatalogueTests
         {
             var bench = Start(CreateEntries(models));
             // Let the quiet period after startup end.
-            bench.Wait(Timings.Real.StartupQuietMs);
-            bench.Ticks(Timings.Real.PlanMs + 1_000);
+            bench.Wait(TimingProfile.Real.StartupQuietMs);
+            bench.Ticks(TimingProfile.Real.PlanMs + 1_000);
             return CountBytes(() => work(bench));
         }
     }
@@ -92,10 +92,10 @@ public sealed class LargeCatalogueTests
     {
         var bench = new CoreBench(drill: false);
         bench.Publish(Policy.Default with { Copies = 1 });
-        bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
         bench.Handle(new CoreInput.RecordsRestored([.. entries.Select(entry => entry.Bytes)]));
         foreach (var entry in entries)
-            bench.Handle(new CoreInput.SlicesHeld(new Hash256(entry.Subject), SliceSet.All(4), InPlace: false));
+            bench.Handle(new CoreInput.HeldSlicesReported(new Hash256(entry.Subject), SliceSet.All(4), InPlace: false));
         bench.Handle(new CoreInput.StartupLoadCompleted());
         bench.Ticks(100);
         Assert.Equal(entries.Count, bench.Core.View!.Models.Count(model => model.Holders.Length == 1));

@@ -73,7 +73,7 @@ public sealed class OwnEndpointSelectorTests
     [Fact]
     public void PublicIPv6Address_DoesNotHideSharedLan()
     {
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(IPAddress.Any, 6890, 6891), (IPAddress.Parse("2a01::1"), 6890, 6891)], "", "", false, "1", 1)));
         Dial(2, "192.168.1.3", observed: Lan);
         _bench.Ticks(5_000);
@@ -81,12 +81,13 @@ public sealed class OwnEndpointSelectorTests
             ["v4:192.168.1.0/24", "v6:2a01::/48"], _bench.Core.View!.Nodes[_bench.Core.Self].Subnets.AsEnumerable());
     }
 
-    private void Describe(string address, bool isAnnounced = false) => _bench.Handle(new CoreInput.DescriptionChanged(
-        new NodeSelfDescription([(IPAddress.Parse(address), 16890, 16891)], "", "", false, "1", 1)
-        {
-            LanEndpoints = [(IPAddress.Parse(Lan), 6890, 6891)],
-            AnnouncedAddresses = isAnnounced ? [IPAddress.Parse(address)] : [],
-        }));
+    private void Describe(string address, bool isAnnounced = false) =>
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(
+            new NodeSelfDescription([(IPAddress.Parse(address), 16890, 16891)], "", "", false, "1", 1)
+            {
+                LanEndpoints = [(IPAddress.Parse(Lan), 6890, 6891)],
+                AnnouncedAddresses = isAnnounced ? [IPAddress.Parse(address)] : [],
+            }));
 
     private SessionId Dial(int peer, string address, string observed)
     {

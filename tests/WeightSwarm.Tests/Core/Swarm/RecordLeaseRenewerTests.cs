@@ -17,9 +17,9 @@ namespace WeightSwarm.Tests.Core.Swarm;
 public sealed class RecordLeaseRenewerTests
 {
     private const int Second = 1_000;
-    private static readonly long _renewMs = Timings.Drill.LeaseRenewMs;
+    private static readonly long _renewMs = TimingProfile.Drill.LeaseRenewMs;
 
-    private static readonly CoreInput _described = new CoreInput.DescriptionChanged(
+    private static readonly CoreInput _described = new CoreInput.NodeDescriptionChanged(
         new NodeSelfDescription([(IPAddress.Parse("10.0.1.1"), 7000, 7001)], "", "", false, "1", 1));
 
     private readonly SimDisk _disk = new(1L << 40);
@@ -36,10 +36,10 @@ public sealed class RecordLeaseRenewerTests
     private static Hash256 Model(int number) => Hash256.Compute([(byte)number, (byte)(number >> 8)]);
 
     private void Hold(int model, params int[] slices) =>
-        _bench.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Create(slices), InPlace: false));
+        _bench.Handle(new CoreInput.HeldSlicesReported(Model(model), SliceSet.Create(slices), InPlace: false));
 
     private static List<Record> GetPublished(IEnumerable<CoreOutput> outputs, RecordKind kind) => [.. outputs
-        .OfType<CoreOutput.Persist>().Select(p => p.Record)
+        .OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
         .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
     private Record Current(RecordKind kind, Hash256? model = null) => _bench.Core.Records.Single(r =>
@@ -103,9 +103,9 @@ public sealed class RecordLeaseRenewerTests
         var restored = Current(RecordKind.Holding, Model(2));
         var next = Restart();
         Assert.Contains(next.Core.Records, r => r.Id == restored.Id);
-        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Create([0]), InPlace: false));
+        next.Handle(new CoreInput.HeldSlicesReported(Model(1), SliceSet.Create([0]), InPlace: false));
         next.Handle(new CoreInput.StartupLoadCompleted());
-        var quietMs = (int)Timings.Drill.StartupQuietMs;
+        var quietMs = (int)TimingProfile.Drill.StartupQuietMs;
         var outputs = next.Ticks(quietMs + 1 * Second);
         var retraction = Assert.Single(
             GetPublished(outputs, RecordKind.Holding), r => RecordBodyCodec.GetModel(r) == Model(2));
@@ -126,12 +126,12 @@ public sealed class RecordLeaseRenewerTests
         _bench.Ticks(45 * Second);
         var restored = GetRenewable().Where(r => r.Kind == RecordKind.Holding).ToList();
         var next = Restart();
-        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Create([0]), InPlace: false));
+        next.Handle(new CoreInput.HeldSlicesReported(Model(1), SliceSet.Create([0]), InPlace: false));
         var outputs = next.Ticks(100 * Second);
         Assert.DoesNotContain(GetPublished(outputs, RecordKind.Holding), r => RecordBodyCodec.GetModel(r) == Model(2));
         var late = restored.Single(r => RecordBodyCodec.GetModel(r) == Model(2));
         Assert.True(LeaseRenewalCodec.Lists(GetPublished(outputs, RecordKind.Renewal).Last(), late));
-        next.Handle(new CoreInput.SlicesHeld(Model(2), SliceSet.Create([0, 3]), InPlace: false));
+        next.Handle(new CoreInput.HeldSlicesReported(Model(2), SliceSet.Create([0, 3]), InPlace: false));
         next.Handle(new CoreInput.StartupLoadCompleted());
         outputs = next.Ticks(30 * Second);
         Assert.All(
@@ -152,9 +152,9 @@ public sealed class RecordLeaseRenewerTests
         var renewal = Assert.Single(GetPublished(outputs, RecordKind.Renewal));
         Assert.All(restored, r => Assert.True(LeaseRenewalCodec.Lists(renewal, r)));
         foreach (var model in new[] { 1, 2 })
-            next.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Create([0]), InPlace: false));
+            next.Handle(new CoreInput.HeldSlicesReported(Model(model), SliceSet.Create([0]), InPlace: false));
         outputs.AddRange(next.Ticks(60 * Second));
-        Assert.DoesNotContain(outputs, o => o is CoreOutput.Forget { Record.Kind: RecordKind.Holding });
+        Assert.DoesNotContain(outputs, o => o is CoreOutput.DeleteRecordRequest { Record.Kind: RecordKind.Holding });
     }
 
     /// <summary>Creates the node's next run, with its stored records and sequence numbers.</summary>

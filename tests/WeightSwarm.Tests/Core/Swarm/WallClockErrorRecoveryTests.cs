@@ -88,7 +88,8 @@ public sealed class WallClockErrorRecoveryTests
     private CoreBench Start(long offMs, params Record[] stored)
     {
         var node = new CoreBench(drill: false, disk: _disk, clockOffsetMs: offMs);
-        node.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "", node.Now.UnixMs)));
+        node.Handle(
+            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "", node.Now.UnixMs)));
         node.Handle(
             new CoreInput.RecordsRestored([Charter(Founder, Policy.Default).Bytes, .. stored.Select(r => r.Bytes)]));
         node.Ticks(1000);

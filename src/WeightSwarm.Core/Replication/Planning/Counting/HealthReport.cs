@@ -76,7 +76,7 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     {
         int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
         var target = model.GetTarget(policy);
-        foreach (var (slice, slices) in SliceRun.Split(model, counter.Nodes.View))
+        foreach (var (slice, slices) in UniformSliceRange.Split(model, counter.Nodes.View))
         {
             var counts = counter.TallySlice(model, slice).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
@@ -101,11 +101,11 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
         if (complete.IsEmpty) return 0;
         var tally = new ModelReplicaCounter(counter.Nodes, model with { Holders = complete, Claims = [] });
         var isExcluded = new bool[complete.Length];
-        foreach (var run in SliceRun.Split(tally.Model, counter.Nodes.View))
+        foreach (var run in UniformSliceRange.Split(tally.Model, counter.Nodes.View))
         {
             tally.Count(run.First, withOwnClaim: true);
             for (var holder = 0; holder < complete.Length; holder++)
-                isExcluded[holder] |= tally.Statuses[holder] != ReplicaCountStatus.Counted;
+                isExcluded[holder] |= tally.Statuses[holder] != ReplicaCountingDecision.Counted;
         }
         return isExcluded.Count(excluded => !excluded);
     }

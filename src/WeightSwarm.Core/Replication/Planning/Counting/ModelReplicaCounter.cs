@@ -5,12 +5,12 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
-internal enum ReplicaCountStatus
+internal enum ReplicaCountingDecision
     : byte
 { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
 /// <summary>Whether an announced fetch counts as a replica in progress, and if not, why.</summary>
-internal enum AnnouncedFetchCountStatus : byte
+internal enum ClaimCountingDecision : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
@@ -43,7 +43,7 @@ internal sealed class ModelReplicaCounter
     private readonly int _target;
     private readonly UntrustedNodeReplicaLimit _probation;
     private readonly int[] _nodeIndexes;
-    private readonly ReplicaCountStatus[] _statuses;
+    private readonly ReplicaCountingDecision[] _statuses;
     private readonly int[] _order;
     private readonly List<(SliceFetchAnnouncement Claim, int Node)> _valid = [];
     private readonly Predicate<(SliceFetchAnnouncement Claim, int Node)> _doesNotFit, _isOnProbation;
@@ -59,7 +59,7 @@ internal sealed class ModelReplicaCounter
         _target = model.GetTarget(nodes.View.Policy);
         _probation = new UntrustedNodeReplicaLimit(nodes, model, _target);
         _nodeIndexes = new int[model.Holders.Length];
-        _statuses = new ReplicaCountStatus[model.Holders.Length];
+        _statuses = new ReplicaCountingDecision[model.Holders.Length];
         _order = new int[model.Holders.Length];
         for (var i = 0; i < _nodeIndexes.Length; i++)
         {
@@ -79,7 +79,7 @@ internal sealed class ModelReplicaCounter
     public int ProbationMax => _probation.GetMax();
 
     /// <summary>Whether each replica of the current model slice counts, in the order of the model's nodes.</summary>
-    public ReadOnlySpan<ReplicaCountStatus> Statuses => _statuses;
+    public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
 
     /// <summary>The node table index of each node that stores the model, or -1.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
@@ -96,13 +96,13 @@ internal sealed class ModelReplicaCounter
         _nodes.ClearMarks(_target);
         _probation.StartSlice(slice);
         var counts = CountHolders(slice);
-        CountClaims(slice, ReplicaNeedRule.GetClass(counts), withOwnClaim);
+        CountClaims(slice, ReplicaDeficitCalculator.GetClass(counts), withOwnClaim);
         var claimed = counts with { Claims = _valid.Count };
-        var need = ReplicaNeedRule.ComputeNeed(claimed);
-        var before = ReplicaNeedRule.ComputeNeed(counts);
+        var need = ReplicaDeficitCalculator.ComputeNeed(claimed);
+        var before = ReplicaDeficitCalculator.ComputeNeed(counts);
         return new SliceReplicaTally(
-            claimed, need, before, ReplicaNeedRule.GetUrgency(claimed, need, _physical),
-            ReplicaNeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
+            claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, _physical),
+            ReplicaDeficitCalculator.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
     /// <summary>Returns the index of the first fetch announcement for this model slice or a later one.</summary>
@@ -120,17 +120,17 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Checks a node's announcement that it is fetching a model slice, ignoring failure domains.</summary>
-    public AnnouncedFetchCountStatus EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
-        node < 0 ? AnnouncedFetchCountStatus.NoRecord
-        : _nodes.IsHolding(node) ? AnnouncedFetchCountStatus.Holds
-        : _nodes.Presences[node] != NodeOnlineStatus.Present ? AnnouncedFetchCountStatus.Absent
-        : _nodes.Nodes[node].BreaksClaims ? AnnouncedFetchCountStatus.Broken
-        : claim.IsDisproved ? AnnouncedFetchCountStatus.Disproved
+    public ClaimCountingDecision EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
+        node < 0 ? ClaimCountingDecision.NoRecord
+        : _nodes.IsHolding(node) ? ClaimCountingDecision.Holds
+        : _nodes.Presences[node] != NodeOnlineStatus.Present ? ClaimCountingDecision.Absent
+        : _nodes.Nodes[node].BreaksClaims ? ClaimCountingDecision.Broken
+        : claim.IsDisproved ? ClaimCountingDecision.Disproved
         : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs
-            ? AnnouncedFetchCountStatus.Stalled
+            ? ClaimCountingDecision.Stalled
         : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs
-            ? AnnouncedFetchCountStatus.Overdue
-        : AnnouncedFetchCountStatus.Counted;
+            ? ClaimCountingDecision.Overdue
+        : ClaimCountingDecision.Counted;
 
     private (bool, bool, NodeOnlineStatus, int) GetSortKey(int holder)
     {
@@ -160,7 +160,7 @@ internal sealed class ModelReplicaCounter
 
         void Tally(int holder, int slice, int stays)
         {
-            if (EvaluateCopy(holder, slice) != ReplicaCountStatus.Counted) return;
+            if (EvaluateCopy(holder, slice) != ReplicaCountingDecision.Counted) return;
             var presence = GetPresence(holder, slice);
             durable++;
             if (stays > 0 && !_nodes.OnProbation[_nodeIndexes[holder]]) _probation.AddEstablished();
@@ -212,20 +212,20 @@ internal sealed class ModelReplicaCounter
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
 
-    private ReplicaCountStatus EvaluateCopy(int holder, int slice)
+    private ReplicaCountingDecision EvaluateCopy(int holder, int slice)
     {
         var holding = Model.Holders[holder];
         var node = _nodeIndexes[holder];
         if (!holding.Verified.Contains(slice))
         {
             if (holding.Trash.Contains(slice)) CountTrash(node);
-            return _statuses[holder] = ReplicaCountStatus.NotHolding;
+            return _statuses[holder] = ReplicaCountingDecision.NotHolding;
         }
         _holders++;
-        if (node < 0) return _statuses[holder] = ReplicaCountStatus.NoRecord;
+        if (node < 0) return _statuses[holder] = ReplicaCountingDecision.NoRecord;
         _nodes.MarkHolding(node);
         // A replica that failed an audit is not a source either.
-        if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountStatus.FailedAudit;
+        if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountingDecision.FailedAudit;
         var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
         _shortestAbsence = Math.Min(_shortestAbsence, absent);
         if (absent == 0 && node != _nodes.Self) _sources++;
@@ -249,18 +249,18 @@ internal sealed class ModelReplicaCounter
         if (_nodes.AbsentMs[node] == 0) _sources++;
     }
 
-    private ReplicaCountStatus ApplyCountingRules(int node, NodeOnlineStatus presence, bool isLeaving)
+    private ReplicaCountingDecision ApplyCountingRules(int node, NodeOnlineStatus presence, bool isLeaving)
     {
-        if (presence == NodeOnlineStatus.Lost) return ReplicaCountStatus.Lost;
-        if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountStatus.OverGrace;
-        if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return ReplicaCountStatus.Probation;
+        if (presence == NodeOnlineStatus.Lost) return ReplicaCountingDecision.Lost;
+        if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountingDecision.OverGrace;
+        if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
-        if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountStatus.Duplicate;
+        if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
         if (_nodes.OnProbation[node]) _probation.Add();
         _nodes.MarkCounted(node);
         // A departing replica leaves its failure domain open for the replacement.
         if (!isLeaving) _nodes.MarkOccupied(node);
-        return ReplicaCountStatus.Counted;
+        return ReplicaCountingDecision.Counted;
     }
 
     private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)
@@ -272,10 +272,10 @@ internal sealed class ModelReplicaCounter
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
             var status = EvaluateClaim(claim, node, urgency);
-            if (status == AnnouncedFetchCountStatus.Counted) _valid.Add((claim, node));
+            if (status == ClaimCountingDecision.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
-            else if (status is AnnouncedFetchCountStatus.Stalled or AnnouncedFetchCountStatus.Overdue
-                or AnnouncedFetchCountStatus.Disproved)
+            else if (status is ClaimCountingDecision.Stalled or ClaimCountingDecision.Overdue
+                or ClaimCountingDecision.Disproved)
                 _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);

@@ -27,7 +27,7 @@ internal enum NodeOnlineStatus : byte
 }
 
 /// <summary>A flag that keeps a node, or its failure domains, from being chosen for a model slice.</summary>
-internal enum MarkKind { Holding, Idle, Occupied }
+internal enum NodeExclusionKind { Holding, Idle, Occupied }
 
 /// <summary>
 /// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Values that are the same for
@@ -41,7 +41,7 @@ internal sealed class PlannerNodeTable
     private readonly List<string> _domainNames = [];
     private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
     private readonly int[] _countedBy, _occupiedBy;
-    private readonly List<(int Node, MarkKind Kind)> _marks = [];
+    private readonly List<(int Node, NodeExclusionKind Kind)> _marks = [];
     private int _mark;
 
     public PlannerNodeTable(SwarmView view, Instant now)
@@ -76,7 +76,7 @@ internal sealed class PlannerNodeTable
 
     public SwarmView View { get; }
     public Instant Now { get; }
-    public Timings Timings => View.Policy.Timings;
+    public TimingProfile Timings => View.Policy.Timings;
     public int Count => Ids.Length;
     /// <summary>This node's index, or -1 if it has no record yet.</summary>
     public int Self { get; }
@@ -133,12 +133,12 @@ internal sealed class PlannerNodeTable
     }
 
     /// <summary>The flags set for the current model slice. Slices with equal flags have the same candidates.</summary>
-    public ReadOnlySpan<(int Node, MarkKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
+    public ReadOnlySpan<(int Node, NodeExclusionKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
 
     public void MarkHolding(int node)
     {
         _holding[node] = _mark;
-        _marks.Add((node, MarkKind.Holding));
+        _marks.Add((node, NodeExclusionKind.Holding));
     }
 
     /// <summary>Whether the node stores the current model slice or has validly announced fetching it.</summary>
@@ -147,7 +147,7 @@ internal sealed class PlannerNodeTable
     public void MarkIdle(int node)
     {
         _idle[node] = _mark;
-        _marks.Add((node, MarkKind.Idle));
+        _marks.Add((node, NodeExclusionKind.Idle));
     }
 
     /// <summary>Whether the node announced a fetch of the current model slice, but then timed out.</summary>
@@ -163,7 +163,7 @@ internal sealed class PlannerNodeTable
     public void MarkOccupied(int node)
     {
         Mark(node, _occupied, _occupiedBy);
-        _marks.Add((node, MarkKind.Occupied));
+        _marks.Add((node, NodeExclusionKind.Occupied));
         Locations?.Add(node);
     }
 
@@ -214,7 +214,7 @@ internal sealed class PlannerNodeTable
     private void Fill(SwarmView view, Instant now)
     {
         var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
-        var discredited = AuditFailingNodeFinder.Find(view.FailedAudits);
+        var discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
         var at = 0;
         foreach (var (id, node) in view.Nodes)
         {
@@ -242,16 +242,16 @@ internal sealed class PlannerNodeTable
         for (var node = 0; node < Count; node++)
             if (Presences[node] == NodeOnlineStatus.Present) present++;
             else if (Presences[node] <= NodeOnlineStatus.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
-        if (recent.Count < CorrelatedFailures.MinNodes) return;
+        if (recent.Count < CorrelatedFailureDetector.MinNodes) return;
         recent.Sort();
         var correlated = new bool[recent.Count];
-        CorrelatedFailures.Mark([.. recent.Select(a => a.SinceMs)], present, Timings.OnlineMs, correlated);
+        CorrelatedFailureDetector.Mark([.. recent.Select(a => a.SinceMs)], present, Timings.OnlineMs, correlated);
         for (var i = 0; i < correlated.Length; i++)
             InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == NodeOnlineStatus.Recent;
     }
 
     /// <summary>Classifies a node by how long it has been unreachable; 0 ms means that it is reachable.</summary>
-    public static NodeOnlineStatus GetPresence(long absentMs, Timings timings) =>
+    public static NodeOnlineStatus GetPresence(long absentMs, TimingProfile timings) =>
         absentMs == 0 ? NodeOnlineStatus.Present
         : absentMs > timings.LostMs ? NodeOnlineStatus.Lost
         : absentMs > timings.GraceMs ? NodeOnlineStatus.OverGrace

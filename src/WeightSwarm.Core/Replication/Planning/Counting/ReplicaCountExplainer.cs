@@ -12,30 +12,32 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 internal sealed class ReplicaCountExplainer(
     PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, SliceReplicaTally count)
 {
-    public ImmutableArray<ReplicaCountVerdict> Write()
+    public ImmutableArray<ReplicaCountingExplanation> Write()
     {
-        var verdicts = ImmutableArray.CreateBuilder<ReplicaCountVerdict>();
+        var verdicts = ImmutableArray.CreateBuilder<ReplicaCountingExplanation>();
         for (var i = 0; i < tally.NodeIndexes.Length; i++)
-            if (tally.Statuses[i] != ReplicaCountStatus.NotHolding)
+            if (tally.Statuses[i] != ReplicaCountingDecision.NotHolding)
                 verdicts.Add(ExplainCopy(i, tally.NodeIndexes[i], tally.Statuses[i]));
         AddClaims(verdicts);
         verdicts.Sort(static (a, b) => a.Node.CompareTo(b.Node));
         return verdicts.ToImmutable();
     }
 
-    private ReplicaCountVerdict ExplainCopy(int at, int node, ReplicaCountStatus status)
+    private ReplicaCountingExplanation ExplainCopy(int at, int node, ReplicaCountingDecision status)
     {
         var holder = tally.Model.Holders[at];
-        var counted = status == ReplicaCountStatus.Counted;
+        var counted = status == ReplicaCountingDecision.Counted;
         var online = counted && tally.GetPresence(at, slice) <= NodeOnlineStatus.Online;
-        return new ReplicaCountVerdict(holder.Node, counted, online, status switch
+        return new ReplicaCountingExplanation(holder.Node, counted, online, status switch
         {
-            ReplicaCountStatus.Counted => "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
-            ReplicaCountStatus.NoRecord => "not counted: not seen recently",
-            ReplicaCountStatus.Lost => $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
-            ReplicaCountStatus.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
-            ReplicaCountStatus.Probation => "not counted: " + DescribeProbation(node),
-            ReplicaCountStatus.FailedAudit => "not counted: failed an audit " +
+            ReplicaCountingDecision.Counted =>
+                "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
+            ReplicaCountingDecision.NoRecord => "not counted: not seen recently",
+            ReplicaCountingDecision.Lost =>
+                $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
+            ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
+            ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
+            ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
                 DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice))) +
                 " ago",
             _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
@@ -75,26 +77,27 @@ internal sealed class ReplicaCountExplainer(
     private string DescribeConflict(int domain, int by) =>
         $"same {nodes.GetDomainName(domain)} as {nodes.Ids[by].ShortId}…";
 
-    private void AddClaims(ImmutableArray<ReplicaCountVerdict>.Builder verdicts)
+    private void AddClaims(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts)
     {
         var claims = tally.Model.Claims;
-        var urgency = ReplicaNeedRule.GetClass(count.Counts);
+        var urgency = ReplicaDeficitCalculator.GetClass(count.Counts);
         for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
         {
             var node = nodes.Find(claims[i].Node);
             var counts = IsValid(claims[i].Node);
-            var status = counts ? AnnouncedFetchCountStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
+            var status = counts ? ClaimCountingDecision.Counted : tally.EvaluateClaim(claims[i], node, urgency);
             // A holder's stale claim adds nothing to the verdict on its replica.
             if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
-            if (!counts && status == AnnouncedFetchCountStatus.Counted)
+            if (!counts && status == ClaimCountingDecision.Counted)
                 status = nodes.FindOccupiedConflict(node, out _) >= 0
-                    ? AnnouncedFetchCountStatus.Duplicate : AnnouncedFetchCountStatus.Probation;
+                    ? ClaimCountingDecision.Duplicate : ClaimCountingDecision.Probation;
             verdicts.Add(
-                new ReplicaCountVerdict(claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
+                new ReplicaCountingExplanation(
+                    claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
         }
     }
 
-    private static bool HasVerdict(ImmutableArray<ReplicaCountVerdict>.Builder verdicts, NodeId node)
+    private static bool HasVerdict(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts, NodeId node)
     {
         foreach (var verdict in verdicts)
             if (verdict.Node == node)
@@ -111,26 +114,26 @@ internal sealed class ReplicaCountExplainer(
     }
 
     private string ExplainClaim(
-        SliceFetchAnnouncement claim, int node, AnnouncedFetchCountStatus status, RepairUrgency urgency)
+        SliceFetchAnnouncement claim, int node, ClaimCountingDecision status, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         switch (status)
         {
-            case AnnouncedFetchCountStatus.Counted: return $"in progress: {fetched}";
-            case AnnouncedFetchCountStatus.NoRecord: return "download ignored: not seen recently";
-            case AnnouncedFetchCountStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
-            case AnnouncedFetchCountStatus.Stalled:
+            case ClaimCountingDecision.Counted: return $"in progress: {fetched}";
+            case ClaimCountingDecision.NoRecord: return "download ignored: not seen recently";
+            case ClaimCountingDecision.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
+            case ClaimCountingDecision.Stalled:
                 var limit = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
                 var none = claim.IsSuspect ? "no proven progress" : "no progress";
                 return $"download ignored: {fetched}, {none} for more than {limit}";
-            case AnnouncedFetchCountStatus.Overdue:
+            case ClaimCountingDecision.Overdue:
                 var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
                 return $"download ignored: {fetched}, not finished within {maxDuration}";
-            case AnnouncedFetchCountStatus.Disproved:
+            case ClaimCountingDecision.Disproved:
                 return $"download ignored: {fetched}, but the node failed to prove it";
-            case AnnouncedFetchCountStatus.Broken:
+            case ClaimCountingDecision.Broken:
                 return "download ignored: the node left earlier downloads for others to finish";
-            case AnnouncedFetchCountStatus.Probation: return "download ignored: " + DescribeProbation(node);
+            case ClaimCountingDecision.Probation: return "download ignored: " + DescribeProbation(node);
             default:
                 return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
         }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// Whether a node that stores or is fetching a model slice counts towards the replication target, and whether it counts
 /// as online. <c>Reason</c> explains this to users.
 /// </summary>
-public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online, string Reason);
+public sealed record ReplicaCountingExplanation(NodeId Node, bool Counted, bool Online, string Reason);
 
 /// <summary>The result of counting the replicas of one model slice.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
@@ -20,4 +20,4 @@ public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online,
 /// <param name="Copies">A verdict for every holder, ordered by node id.</param>
 public sealed record SliceReplicaCount(
     int Target, int Durable, int Recent, int Online, int Claims, int Need, RepairUrgency Urgency,
-    ImmutableArray<ReplicaCountVerdict> Copies);
+    ImmutableArray<ReplicaCountingExplanation> Copies);

@@ -7,8 +7,8 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// Counts the replicas of a model slice and explains which of them count. <para> Not every advertised replica is
 /// reliable: two machines behind one router fail together, a node that has been offline for a week may never return,
 /// and a draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a
-/// shorter absence window, then one that is not draining, then the lowest id. <see cref="ReplicaNeedRule"/> decides how
-/// many more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
+/// shorter absence window, then one that is not draining, then the lowest id. <see cref="ReplicaDeficitCalculator"/>
+/// decides how many more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
 /// thread-safe.</para>
 /// </summary>
 public sealed class SliceReplicaCounter
@@ -53,7 +53,8 @@ public sealed class SliceReplicaCounter
         return _tally;
     }
 
-    private static SliceReplicaCount ToCount(SliceReplicaTally tally, ImmutableArray<ReplicaCountVerdict> verdicts) =>
+    private static SliceReplicaCount ToCount(
+        SliceReplicaTally tally, ImmutableArray<ReplicaCountingExplanation> verdicts) =>
         new(
         tally.Counts.Target, tally.Counts.Durable, tally.Counts.Recent, tally.Counts.Online, tally.Counts.Claims,
         tally.Need, tally.Urgency, verdicts);

@@ -4,8 +4,8 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
 /// Limits how many replicas of a model slice count on untrusted nodes: new ones, and those discredited by audits
-/// (<see cref="AuditFailingNodeFinder"/>). Keys cost nothing, so an attacker could create enough nodes to hold every
-/// replica. Of a target of N replicas, at most floor(N/3) therefore count on untrusted nodes. <para> The limit is
+/// (<see cref="RepeatedAuditFailureFinder"/>). Keys cost nothing, so an attacker could create enough nodes to hold
+/// every replica. Of a target of N replicas, at most floor(N/3) therefore count on untrusted nodes. <para> The limit is
 /// relaxed where it cannot be met. Let E be the number of trusted nodes in distinct failure domains that keep a replica
 /// or could take one now, capped at N - floor(N/3). The limit is N - E, so a network whose trusted nodes are few or
 /// full still gets N replicas. </para> <para> Suppose that all untrusted nodes vanish together. A fully replicated

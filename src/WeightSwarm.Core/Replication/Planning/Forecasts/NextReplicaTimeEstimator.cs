@@ -32,7 +32,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
     public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
     {
-        var counts = SliceRun.Split(model, view)
+        var counts = UniformSliceRange.Split(model, view)
             .SelectMany(run => Enumerable.Repeat(_counter.Count(model, run.First), run.Count)).ToList();
         var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
         if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;

@@ -41,7 +41,8 @@ internal sealed class RepairForecast
         // Treat the local node like any other: it may be absent, and it may be a source.
         new RepairForecast(view with { Self = default }, now).Run();
 
-    private sealed class SliceNeed(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
+    private sealed class SliceAwaitingReplicas(
+        ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
         public ModelReplicaCounter Tally => tally;
         public int Slice => slice;
@@ -66,7 +67,7 @@ internal sealed class RepairForecast
     private ImmutableArray<ModelRepairForecast> Run()
     {
         var allTotals = new List<ModelTotals>();
-        var needs = new List<(SliceNeed Want, ModelTotals Sum)>();
+        var needs = new List<(SliceAwaitingReplicas Want, ModelTotals Sum)>();
         foreach (var model in _view.Watched) allTotals.Add(CollectNeeds(model, needs));
         needs.Sort((a, b) => Compare(a.Want, b.Want));
         for (var level = 0; needs.Count > 0; level++)
@@ -79,7 +80,7 @@ internal sealed class RepairForecast
         return [.. allTotals.Select(ToForecast)];
     }
 
-    private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceNeed, ModelTotals)> needs)
+    private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {
         var tally = new ModelReplicaCounter(_nodes, model);
         var totals = new ModelTotals(model, model.Entry.Slices);
@@ -91,13 +92,13 @@ internal sealed class RepairForecast
             // A fetch cannot finish once every copy of its slice is gone.
             totals.After[slice] = count.Counts.Durable == 0 && count.Sources == 0 ? 0 : count.Copies;
             if (count.Need > 0 && count.Sources > 0)
-                needs.Add((new SliceNeed(tally, slice, count, isAddition), totals));
+                needs.Add((new SliceAwaitingReplicas(tally, slice, count, isAddition), totals));
             else totals.Unplaced += count.Need * model.Entry.GetSliceBytes(slice);
         }
         return totals;
     }
 
-    private void PlaceOne(SliceNeed need, ModelTotals totals)
+    private void PlaceOne(SliceAwaitingReplicas need, ModelTotals totals)
     {
         need.Tally.Count(need.Slice, withOwnClaim: true);
         foreach (var node in need.Placed)
@@ -134,7 +135,7 @@ internal sealed class RepairForecast
     /// Orders model slices by repair priority like <see cref="ReplicaDeficit.Compare"/>, but without the criteria that
     /// differ between nodes.
     /// </summary>
-    private static int Compare(SliceNeed a, SliceNeed b)
+    private static int Compare(SliceAwaitingReplicas a, SliceAwaitingReplicas b)
     {
         var order = (a.IsAddition, a.Urgency, a.Copies, a.Online)
             .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Online));

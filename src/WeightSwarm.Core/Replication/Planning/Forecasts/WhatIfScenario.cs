@@ -16,13 +16,13 @@ public abstract record WhatIfScenario
     }
 
     /// <summary>A percentage of the nodes, chosen at random, fail permanently at the same time.</summary>
-    public sealed record Lose(int Percent) : WhatIfScenario;
+    public sealed record RandomNodeLoss(int Percent) : WhatIfScenario;
 
     /// <summary>The network's default replica count changes. Models with their own target keep it.</summary>
-    public sealed record Copies(int Wanted) : WhatIfScenario;
+    public sealed record ReplicaTargetChange(int Wanted) : WhatIfScenario;
 
     /// <summary>A node, given by id or id prefix, leaves permanently without handing over its replicas.</summary>
-    public sealed record Leave(string Node) : WhatIfScenario;
+    public sealed record NodeDeparture(string Node) : WhatIfScenario;
 
     /// <summary>Parses a scenario. Returns null unless it matches one of <see cref="Forms"/>.</summary>
     public static WhatIfScenario? Parse(string text)
@@ -30,12 +30,12 @@ public abstract record WhatIfScenario
         var words = text.Trim();
         if (StripPrefix(words, "lose ") is { } part && part.EndsWith('%')
             && ParseNumber(part[..^1], 1, 99) is { } percent)
-            return new Lose(percent);
+            return new RandomNodeLoss(percent);
         if (StripPrefix(words, "copies") is { } given && given.TrimStart() is ['=', .. var wanted] &&
             ParseNumber(wanted, 1, 64) is { } copies)
-            return new Copies(copies);
+            return new ReplicaTargetChange(copies);
         if (StripPrefix(words, "leave ") is { } node && node.Trim() is { Length: > 0 } id && !id.Contains(' '))
-            return new Leave(id);
+            return new NodeDeparture(id);
         return null;
     }
 

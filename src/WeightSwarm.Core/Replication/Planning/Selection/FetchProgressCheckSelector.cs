@@ -29,7 +29,8 @@ internal sealed class FetchProgressCheckSelector(PlannerNodeTable nodes, Replica
     {
         var claims = tally.Model.Claims;
         if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
-        var ttl = nodes.Timings.GetAcquireDelays(ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Recent))
+        var ttl =
+            nodes.Timings.GetAcquireDelays(ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Recent))
             .ClaimTtlMs;
         bool? isNext = null;
         for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)

@@ -17,21 +17,21 @@ internal sealed class PlacementOrder
     private readonly PlannerNodeTable _nodes;
     private readonly long _modelBytes;
 
-    private enum Tier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
+    private enum NodePreferenceTier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
 
     public PlacementOrder(PlannerNodeTable nodes, Entry model)
     {
         _nodes = nodes;
-        _modelBytes = ModelShare.GetBytes(model, Enumerable.Range(0, model.Slices));
+        _modelBytes = HeldModelPortion.GetBytes(model, Enumerable.Range(0, model.Slices));
         Digest = ComputeDigest(nodes.View.EpochSalt, model);
-        Shares = nodes.View.Find(model.ModelId) is { } seen ? ModelShare.Collect(nodes, seen) : [];
+        Shares = nodes.View.Find(model.ModelId) is { } seen ? HeldModelPortion.Collect(nodes, seen) : [];
     }
 
     /// <summary>The digest from which every node's score for the model is computed.</summary>
     public ulong Digest { get; }
 
     /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
-    public SortedList<int, ModelShare> Shares { get; }
+    public SortedList<int, HeldModelPortion> Shares { get; }
 
     /// <summary>
     /// Returns the rendezvous hash digest used to rank nodes for a model. It equals the first slice group's digest, so
@@ -41,7 +41,7 @@ internal sealed class PlacementOrder
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
 
     /// <summary>Whether a sort key is that of a node that is fetching the model or has room for all of it.</summary>
-    public static bool IsFitting(ulong key) => (Tier)(key >> TierShift) <= Tier.FitsWhole;
+    public static bool IsFitting(ulong key) => (NodePreferenceTier)(key >> TierShift) <= NodePreferenceTier.FitsWhole;
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
@@ -58,15 +58,16 @@ internal sealed class PlacementOrder
     /// announcements, so a running fetch raises a node's rank only if the complete model may fit on that node.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
-        node, IsWorking(node) && ModelShare.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
+        node, IsWorking(node) && HeldModelPortion.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
 
     private ulong GetKey(int node, bool isWorking)
     {
         var score = RendezvousHashing.ComputeScore(Digest, _nodes.Digests[node], _nodes.Weights[node]);
         var freeBytes = _nodes.FreeBytes[node];
         if (!Shares.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
-        var tier = isWorking ? Tier.Working : CanFinish(node) ? Tier.CanFinish : Tier.HoldsSome;
-        if (tier != Tier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);
+        var tier = isWorking ? NodePreferenceTier.Working : CanFinish(node)
+            ? NodePreferenceTier.CanFinish : NodePreferenceTier.HoldsSome;
+        if (tier != NodePreferenceTier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);
         // A score has 63 bits at most.
         return (ulong)tier << TierShift | (ulong)(MaxSlices - Math.Min(MaxSlices, share.Slices)) << SlicesShift
             | score >> (63 - SlicesShift);
@@ -74,5 +75,6 @@ internal sealed class PlacementOrder
 
     /// <summary>Returns the sort key of a node that has none of the model, given its score and free bytes.</summary>
     public ulong GetNewcomerKey(ulong score, long freeBytes) =>
-        (ulong)(freeBytes >= _modelBytes ? Tier.FitsWhole : Tier.Other) << TierShift | score >> (63 - TierShift);
+        (ulong)(freeBytes >= _modelBytes
+            ? NodePreferenceTier.FitsWhole : NodePreferenceTier.Other) << TierShift | score >> (63 - TierShift);
 }

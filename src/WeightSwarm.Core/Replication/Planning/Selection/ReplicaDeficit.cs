@@ -19,7 +19,7 @@ internal sealed record ReplicaDeficit
     /// <summary>This node's rendezvous score for the model, and the slice's position in its fetch order.</summary>
     public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
-    public WorkersAhead Workers { get; init; }
+    public HigherRankedFetchers Workers { get; init; }
     /// <summary>Whether this node has recently made progress in fetching the model.</summary>
     public bool IsStarted { get; init; }
     public required long JitterMs { get; init; }

@@ -28,7 +28,7 @@ internal sealed class ReplicaPlacementRanker
     private int _group = -1, _bucket;
     private bool _scored;
     // The latest ranking, what it was computed for, and the bytes counted since that are not yet in _requested.
-    private (FetchCandidateRank Rank, long Bytes, (int, MarkKind)[] Marks)? _ranked;
+    private (FetchCandidateRank Rank, long Bytes, (int, NodeExclusionKind)[] Marks)? _ranked;
     private Int128 _requestedOfEligible;
 
     public ReplicaPlacementRanker(PlannerNodeTable nodes, LocalPlannerInput own)
@@ -154,7 +154,7 @@ internal sealed class ReplicaPlacementRanker
     /// Finds the higher-ranked nodes that are fetching the model and could store the last counted slice. Untrusted
     /// nodes count only up to their replica limit. Call <see cref="SelectGroup"/> for the slice first.
     /// </summary>
-    public WorkersAhead FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
+    public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
         if (!_scored) ScoreAll();
         var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
@@ -170,7 +170,7 @@ internal sealed class ReplicaPlacementRanker
             sharesDomain |= _nodes.Self >= 0 && _nodes.Domains[node].AsSpan().ContainsAny(_nodes.Domains[_nodes.Self]);
         }
         // Two nodes in one failure domain would split one copy between them, however many copies are needed.
-        return new WorkersAhead(sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100);
+        return new HigherRankedFetchers(sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100);
     }
 
     /// <summary>
@@ -194,7 +194,7 @@ internal sealed class ReplicaPlacementRanker
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
-    private bool WillContinue(int node, ModelShare share, RepairUrgency urgency, long bytes)
+    private bool WillContinue(int node, HeldModelPortion share, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.U2 ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;

@@ -15,9 +15,9 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
-    private readonly List<SliceNeed> _needs = [];
+    private readonly List<UnderReplicatedSlice> _needs = [];
 
-    private readonly record struct SliceNeed(
+    private readonly record struct UnderReplicatedSlice(
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
 
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     {
         var isHere = count.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
         if (count.Need > 0 && isHere)
-            _needs.Add(new SliceNeed(tally, slice, (isAddition, GetUrgency(count), count.Copies)));
+            _needs.Add(new UnderReplicatedSlice(tally, slice, (isAddition, GetUrgency(count), count.Copies)));
     }
 
     /// <summary>
@@ -80,5 +80,6 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
 
     /// <summary>Returns a model slice's repair urgency. Running fetches count as done, to keep it stable.</summary>
     private static RepairUrgency GetUrgency(SliceReplicaTally count) => count.Urgency == RepairUrgency.U3
-        ? RepairUrgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
+        ? RepairUrgency.U3
+        : ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
 }

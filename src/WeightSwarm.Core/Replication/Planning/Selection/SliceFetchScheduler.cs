@@ -11,14 +11,14 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// placement order act immediately, and each later rank one step later. A wait ends when enough nodes have announced a
 /// fetch: </para> <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code> <para>The wait
 /// restarts whenever this node's turn moves forward; see <see cref="SliceFetchWaitState"/>. The turns do not
-/// start while enough nodes ahead are working through the model (<see cref="WorkersAhead"/>).</para> <para> For urgent
-/// repairs a step is shorter than the interval between passes, so a higher-ranked node may not have planned yet. That
-/// is normally harmless, but a node in a crowded location (<see cref="LocationReplicaCounts"/>) waits a few more passes
-/// to let less crowded ones go first (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules
-/// apply when space is scarce. First, a node that ranks high for a slice with few replicas reserves space for it and
-/// takes other slices only with the remainder. Second, if the needed replicas would fill more than three quarters of
-/// the available space, they are placed in rounds, so that no slice gets its third replica while another waits for its
-/// second. The need is then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para>
+/// start while enough nodes ahead are working through the model (<see cref="HigherRankedFetchers"/>).</para> <para> For
+/// urgent repairs a step is shorter than the interval between passes, so a higher-ranked node may not have planned yet.
+/// That is normally harmless, but a node in a crowded location (<see cref="LocationReplicaCounts"/>) waits a few more
+/// passes to let less crowded ones go first (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more
+/// rules apply when space is scarce. First, a node that ranks high for a slice with few replicas reserves space for it
+/// and takes other slices only with the remainder. Second, if the needed replicas would fill more than three quarters
+/// of the available space, they are placed in rounds, so that no slice gets its third replica while another waits for
+/// its second. The need is then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para>
 /// <para> First-seen times are kept only for deficits that this node can act on. When a source returns or the circuit
 /// breaker closes, all nodes therefore restart from the confirmation time, staggered rather than all together. </para>
 /// </summary>
@@ -30,10 +30,10 @@ internal sealed class SliceFetchScheduler(
     /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
 
-    private readonly Timings _timings = nodes.Timings;
+    private readonly TimingProfile _timings = nodes.Timings;
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
-    private readonly StartedCopies _started = new();
+    private readonly UnfinishedCopyReservations _started = new();
     private bool _spaceIsScarce;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>

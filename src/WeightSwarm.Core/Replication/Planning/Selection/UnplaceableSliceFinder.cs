@@ -38,7 +38,7 @@ public sealed class UnplaceableSliceFinder
     /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
-        foreach (var run in SliceRun.Split(model, _nodes.View))
+        foreach (var run in UniformSliceRange.Split(model, _nodes.View))
             if (Find(model, run.First) is { } why)
                 return why;
         return null;

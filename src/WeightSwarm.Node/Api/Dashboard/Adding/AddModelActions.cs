@@ -28,11 +28,11 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
             return DashboardActionResult.Show(AddModelPreviewPage.Render(preview, form) with
             {
                 Problem = new ControlException(
-                    ControlExit.Failure, "changed",
+                    CommandExitCode.Failure, "changed",
                     "the model or the network has changed since you looked it up, so nothing was added: check again"),
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var events = new FirstEventWriter();
+        var events = new FirstAddEventAwaiter();
         var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
@@ -52,7 +52,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
             return DashboardActionResult.Redirect(AddModelPage.Path);
         }
         throw new ControlException(
-            ControlExit.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
+            CommandExitCode.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
     }
 
     private async Task<PreviewReply> PreviewAsync(FormValues form, CancellationToken cancellation)
@@ -67,7 +67,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new ControlException(
-                ControlExit.Incomplete, "timeout",
+                CommandExitCode.Incomplete, "timeout",
                 $"{Hub.Host} is not responding, or its rate limit is reached: try again in a few minutes");
         }
         catch (ControlException e) when (e.Code == "gated")
@@ -77,7 +77,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         }
     }
 
-    private sealed class FirstEventWriter : IServerStreamWriter<AddEvent>
+    private sealed class FirstAddEventAwaiter : IServerStreamWriter<AddEvent>
     {
         private readonly TaskCompletionSource<AddEvent> _first =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

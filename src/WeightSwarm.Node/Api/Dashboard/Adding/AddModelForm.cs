@@ -37,8 +37,9 @@ internal static class AddModelForm
             || !HuggingFaceReferenceDetector.IsModelReference(model))
             throw ControlException.Usage(
                 "bad-name",
-                $"'{UrlPasswords.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste the address " +
-                "of its page. Folders, torrents and other servers can be added only with `weightswarm add`");
+                $"'{UrlPasswordRedactor.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste " +
+                "the address of its page. Folders, torrents and other servers can be added only with " +
+                "`weightswarm add`");
         var files = typed["files"].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         return new AddRequest
         {

@@ -35,7 +35,7 @@ internal static class AddModelPreviewPage
                 """))}
             <p>{(model.Alike.Length > 0
                 ? "The catalogue has this model already. It is downloaded only if the network lacks some of it."
-                : PublishingMessages.DescribeAudience(preview.PrivateNetwork))}</p>
+                : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
             {DashboardActionControls.Owner.Form("add", "Add this model", "", Html.Of($"""
                 {AddModelForm.RenderHidden(typed)}{DashboardActionControls.Hidden("terms", GetTerms(preview))}
                 """))}

@@ -10,7 +10,7 @@ internal static class DownloadJobsSection
     private const int MaxListed = 50, MaxOnOverview = 3;
 
     /// <summary>Renders the unfinished jobs, then the failed and the completed ones, newest first.</summary>
-    public static Html RenderAll(IReadOnlyList<TimedJob> jobs, DashboardActionControls change) =>
+    public static Html RenderAll(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls change) =>
         jobs.Count == 0 ? Html.None : Html.Of($"""
             <section class="card" aria-labelledby="jobs">
             <h2 id="jobs">Downloads</h2>
@@ -18,11 +18,13 @@ internal static class DownloadJobsSection
             </section>
             """);
 
-    public static Html RenderUnfinished(IReadOnlyList<TimedJob> jobs, DashboardActionControls change) => RenderList(
-        [.. jobs.Where(timed => timed.Job.EndedMs == 0)], MaxOnOverview, change,
-        Html.Of($"<a href=\"/add\">all downloads</a>"));
+    public static Html RenderUnfinished(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls change) =>
+        RenderList(
+            [.. jobs.Where(timed => timed.Job.EndedMs == 0)], MaxOnOverview, change,
+            Html.Of($"<a href=\"/add\">all downloads</a>"));
 
-    private static Html RenderList(IReadOnlyList<TimedJob> jobs, int max, DashboardActionControls change, Html all)
+    private static Html RenderList(
+        IReadOnlyList<JobWithTransferRate> jobs, int max, DashboardActionControls change, Html all)
     {
         var shown = jobs.OrderBy(timed => timed.Job.EndedMs > 0).ThenBy(timed => timed.Job.State == "done")
             .ThenByDescending(timed => timed.Job.EndedMs).Take(max);
@@ -32,7 +34,7 @@ internal static class DownloadJobsSection
             """);
     }
 
-    private static Html Render(TimedJob timed, DashboardActionControls change)
+    private static Html Render(JobWithTransferRate timed, DashboardActionControls change)
     {
         var job = timed.Job;
         Html RenderButton(string label) => change.Form(
@@ -65,7 +67,7 @@ internal static class DownloadJobsSection
             """);
     }
 
-    private static string DescribeProgress(TimedJob timed)
+    private static string DescribeProgress(JobWithTransferRate timed)
     {
         var job = timed.Job;
         var amount = job.BytesTotal == 0 ? ""

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
 /// <summary>A job with its recent rate in bytes per second; 0 if that is not known yet or the job is stalled.</summary>
-internal sealed record TimedJob(JobInfo Job, double Rate)
+internal sealed record JobWithTransferRate(JobInfo Job, double Rate)
 {
     /// <summary>Milliseconds until the job's current phase ends; null without a rate.</summary>
     public long? LeftMs => Rate < 1 || Job.BytesDone >= Job.BytesTotal ? null
@@ -19,9 +19,9 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
     private Dictionary<(uint Number, ulong StartedMs, string Phase), List<(long At, ulong Bytes)>> _samples = [];
 
     /// <summary>Samples download progress and returns each job with its rate. Omits jobs that only preview.</summary>
-    public IReadOnlyList<TimedJob> Estimate(IEnumerable<JobInfo> jobs)
+    public IReadOnlyList<JobWithTransferRate> Estimate(IEnumerable<JobInfo> jobs)
     {
-        var timed = new List<TimedJob>();
+        var timed = new List<JobWithTransferRate>();
         lock (_lock)
         {
             var earlier = _samples;
@@ -29,7 +29,7 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
             foreach (var job in jobs.Where(job => !job.Preview))
             {
                 var key = (job.Number, job.StartedMs, job.Phase);
-                timed.Add(new TimedJob(job, job.State != "running" ? 0
+                timed.Add(new JobWithTransferRate(job, job.State != "running" ? 0
                     : AddSample(_samples[key] = earlier.GetValueOrDefault(key) ?? [], job.BytesDone)));
             }
         }

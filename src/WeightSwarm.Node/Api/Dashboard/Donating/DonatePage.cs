@@ -5,7 +5,7 @@ using WeightSwarm.Node.Api.Http;
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>Serves /donate: a choice of the permitted folders, and a size.</summary>
-internal sealed class DonatePage(PermittedFolderFinder folders, DashboardAuthenticator pass) : IHttpRouteProvider
+internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator pass) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/donate", context => DashboardPageSender.SendAsync(
         context, async _ =>
@@ -35,7 +35,7 @@ internal sealed class DonatePage(PermittedFolderFinder folders, DashboardAuthent
         { IsOwner = change.IsOwner, RefreshSeconds = 0 };
     }
 
-    private static Html RenderChoice(PermittedFolder folder, bool isChosen) => Html.Of($"""
+    private static Html RenderChoice(DonatableFolder folder, bool isChosen) => Html.Of($"""
         <label class="choice"><input type="radio" name="path" value="{folder.Path}" required{(
             isChosen ? Html.Of($" checked") : Html.None)}>
         <span><bdi class="path">{folder.Path}</bdi><span class="small">Room for {ByteSize.Format(folder.MaxBytes)}{(

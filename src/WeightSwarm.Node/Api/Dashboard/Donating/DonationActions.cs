@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Donating;
 /// Donates space and takes it back, as <c>donate</c> does. Browsers and remote users may use only the permitted
 /// folders. A local script may use any, because it needed the control socket to sign in.
 /// </summary>
-internal sealed class DonationActions(DonatedSpaceHandler donations, PermittedFolderFinder folders)
+internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFolderFinder folders)
 {
     public Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
         ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
@@ -29,7 +29,7 @@ internal sealed class DonationActions(DonatedSpaceHandler donations, PermittedFo
             || (await folders.ListAsync()).Any(folder => folder.Path == path);
         if (!isPermitted)
             throw new ControlException(
-                ControlExit.Refused, "not-permitted",
+                CommandExitCode.Refused, "not-permitted",
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");
         var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);

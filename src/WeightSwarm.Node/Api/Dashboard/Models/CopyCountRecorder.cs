@@ -18,7 +18,7 @@ internal sealed partial class CopyCountRecorder(
         {
             // A node that has just started has not yet learned what the others hold.
             var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping);
-            var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? Timings.Real.PlanMs);
+            var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? TimingProfile.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
             if (timings is null) continue;
             // A row dated by a clock that is ahead would expire the whole history.

@@ -9,7 +9,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Pins and removes models, as <c>pin</c>, <c>unpin</c>, <c>unshare</c> and <c>accept</c> do.</summary>
 internal sealed class ModelActions(
-    PinHandler pins, UnshareHandler unsharing, DeclineModelsHandler rules, SwarmCoreWorkQueue inbox, NodeStore store)
+    PinHandler pins, StopSharingHandler unsharing, DeclineModelsHandler rules, SwarmCoreWorkQueue inbox,
+    NodeStore store)
 {
     public async Task<DashboardActionResult> PinAsync(FormValues form, CancellationToken cancellation) =>
         RedirectTo((await pins.PinAsync(new PinRequest { Model = GetId(form) }, cancellation)).Model);
@@ -25,13 +26,13 @@ internal sealed class ModelActions(
     {
         var (id, now) = (GetId(form), form["now"] == "yes");
         // Other copies may have gone, or the model been withdrawn, since the choice was shown.
-        if (form["accept-loss"] != "yes" && RemovalPage.MayLoseModel(await PreviewAsync(id, now, cancellation)))
+        if (form["accept-loss"] != "yes" && RemoveModelPage.MayLoseModel(await PreviewAsync(id, now, cancellation)))
             return DashboardActionResult.Show(await RenderChoiceAsync(id, cancellation) with
             {
                 Problem = new ControlException(
-                    ControlExit.Failure, "not-confirmed", "nothing was deleted, because this may be the last copy"),
+                    CommandExitCode.Failure, "not-confirmed", "nothing was deleted, because this may be the last copy"),
             });
-        return DashboardActionResult.Show(RemovalPage.RenderOutcome(
+        return DashboardActionResult.Show(RemoveModelPage.RenderOutcome(
             await unsharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation)));
     }
 
@@ -47,7 +48,7 @@ internal sealed class ModelActions(
     }
 
     private async Task<DashboardPage> RenderChoiceAsync(string id, CancellationToken cancellation) =>
-        RemovalPage.RenderChoice(
+        RemoveModelPage.RenderChoice(
             await PreviewAsync(id, now: false, cancellation), await PreviewAsync(id, now: true, cancellation));
 
     private Task<UnshareReply> PreviewAsync(string id, bool now, CancellationToken cancellation) =>

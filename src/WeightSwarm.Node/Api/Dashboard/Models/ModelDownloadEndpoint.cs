@@ -38,7 +38,7 @@ internal sealed class ModelDownloadEndpoint(
         {
             if (!isOwner)
                 throw new ControlException(
-                    ControlExit.Refused, "not-let-in", "you must sign in to download: run `weightswarm open`");
+                    CommandExitCode.Refused, "not-let-in", "you must sign in to download: run `weightswarm open`");
             DashboardPageSender.SetSecurityHeaders(context.Response);
             context.Response.Headers.CacheControl = "no-store";
             var model = $"{context.Request.RouteValues["model"]}";
@@ -57,7 +57,7 @@ internal sealed class ModelDownloadEndpoint(
     }
 
     private static ControlException? ToExpectedError(Exception e) => e is ModelEndpointException
-        ? new ControlException(ControlExit.Incomplete, "unavailable", e.Message)
+        ? new ControlException(CommandExitCode.Incomplete, "unavailable", e.Message)
         : ControlErrorInterceptor.ToExpectedError(e);
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
@@ -66,7 +66,7 @@ internal sealed class ModelDownloadEndpoint(
         var holders = await inbox.QueryAsync(
             core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
-        return content is null ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
+        return content is null ? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
     }
 
@@ -74,7 +74,7 @@ internal sealed class ModelDownloadEndpoint(
     {
         var path = context.Request.Query["path"].ToString();
         var file = all.Find(file => file.File.Path == path) ?? throw new ControlException(
-            ControlExit.NotFound, "no-such-file", $"this model has no file '{path}': its page lists the files");
+            CommandExitCode.NotFound, "no-such-file", $"this model has no file '{path}': its page lists the files");
         SetFileName(context.Response, path.Split('/')[^1]);
         return files.SendAsync(context, file);
     }

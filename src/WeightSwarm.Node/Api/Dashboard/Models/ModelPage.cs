@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
-    UnshareHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock)
+    StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
@@ -47,7 +47,8 @@ internal sealed class ModelPage(
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
             {ModelRequirementsSection.Render(show)}
-            {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
+            {ModelProvenanceSection.Render(
+                show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             </div>
             """))
         { IsOwner = change.IsOwner };

@@ -14,7 +14,7 @@ internal sealed record SliceStateRow(string[] Kinds)
     ];
 
     /// <summary>Adjacent model slices in the same state.</summary>
-    internal readonly record struct SliceRun(string Kind, int First, int Count);
+    internal readonly record struct SameStateSliceRange(string Kind, int First, int Count);
 
     /// <summary>Number of model slices stored, including those that do not count as replicas.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
@@ -24,14 +24,14 @@ internal sealed record SliceStateRow(string[] Kinds)
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
     /// <summary>Groups adjacent model slices by state if there are more than <paramref name="maxSeparate"/>.</summary>
-    public List<SliceRun> GetRuns(int maxSeparate)
+    public List<SameStateSliceRange> GetRuns(int maxSeparate)
     {
-        var runs = new List<SliceRun>();
+        var runs = new List<SameStateSliceRange>();
         for (var part = 0; part < Kinds.Length; part++)
         {
             if (Kinds.Length > maxSeparate && runs.Count > 0 && runs[^1].Kind == Kinds[part])
                 runs[^1] = runs[^1] with { Count = runs[^1].Count + 1 };
-            else runs.Add(new SliceRun(Kinds[part], part, 1));
+            else runs.Add(new SameStateSliceRange(Kinds[part], part, 1));
         }
         return runs;
     }

@@ -34,7 +34,7 @@ internal static class QuickControlsSection
     private static Html RenderControl(PauseReasonInfo? paused, DashboardActionControls change) =>
         paused is null ? change.Form(
             "pause", "Pause for an hour", "weightswarm pause 1h", DashboardActionControls.Hidden("seconds", $"{Hour}"))
-        : paused.Name == MonthlyCapPauseSource.Name
+        : paused.Name == MonthlyCapPauseCondition.Name
             ? Html.Of($"<p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(paused.Remedy))}.</p>")
         : change.Button("resume", "Resume now", "weightswarm resume");
 }

@@ -71,7 +71,7 @@ internal static class ModelInspector
         // All parts but the last have the same size. If the last has that size too, a further part is missing.
         var isTruncated = fault is not null && fault.Offset >= parts.Sum(part => part.Bytes);
         if (isTruncated && split.NextPath is { } next && parts.TrueForAll(part => part.Bytes == parts[0].Bytes))
-            (needed, fault) = ([.. needed, new RequiredFile(next, 0)], null);
+            (needed, fault) = ([.. needed, new ExternalFileReference(next, 0)], null);
         var damaged = parts[..^1].Find(part => part.Bytes != parts[0].Bytes) ?? (isTruncated ? parts[^1] : parts[0]);
         foreach (var part in parts)
             yield return combined with

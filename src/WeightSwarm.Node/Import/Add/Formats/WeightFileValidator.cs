@@ -23,7 +23,7 @@ internal static class WeightFileValidator
         var listed = string.Join("; ", facts.Errors.Take(MaxListed));
         var more = facts.Errors.Length > MaxListed ? $"; and {facts.Errors.Length - MaxListed} more" : "";
         throw new ControlException(
-            ControlExit.VerificationFailed, "broken-weights",
+            CommandExitCode.VerificationFailed, "broken-weights",
             $"{listed}{more}; download it again, or preserve it as is with --force");
     }
 }

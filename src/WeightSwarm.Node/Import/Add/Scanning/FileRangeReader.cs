@@ -10,12 +10,13 @@ namespace WeightSwarm.Node.Import.Add.Scanning;
 /// </summary>
 internal sealed class FileRangeReader : IDisposable
 {
-    private readonly ImmutableArray<Segment> _segments;
-    private readonly OpenPart _open;
+    private readonly ImmutableArray<FileSegment> _segments;
+    private readonly CachedFileHandle _open;
 
-    private FileRangeReader(IEnumerable<Segment> segments, OpenPart open) => (_segments, _open) = ([.. segments], open);
+    private FileRangeReader(IEnumerable<FileSegment> segments, CachedFileHandle open) =>
+        (_segments, _open) = ([.. segments], open);
 
-    private readonly record struct Segment(string Path, long Offset, long Bytes);
+    private readonly record struct FileSegment(string Path, long Offset, long Bytes);
 
     public long Length => _segments.Sum(segment => segment.Bytes);
 
@@ -24,7 +25,7 @@ internal sealed class FileRangeReader : IDisposable
     public static FileRangeReader Open(params IEnumerable<(string FullPath, long Bytes)> files)
     {
         var reader = new FileRangeReader(
-            files.Select(file => new Segment(file.FullPath, 0, file.Bytes)), new OpenPart());
+            files.Select(file => new FileSegment(file.FullPath, 0, file.Bytes)), new CachedFileHandle());
         // Report an unreadable part now, so that a parser does not mistake it for damage.
         foreach (var segment in reader._segments) reader._open.SwitchTo(segment.Path);
         return reader;
@@ -33,7 +34,7 @@ internal sealed class FileRangeReader : IDisposable
     /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
     public FileRangeReader Slice(long offset, long bytes)
     {
-        var taken = new List<Segment>();
+        var taken = new List<FileSegment>();
         foreach (var segment in _segments)
         {
             var from = Math.Min(offset, segment.Bytes);
@@ -76,7 +77,7 @@ internal sealed class FileRangeReader : IDisposable
 
     public void Dispose() => _open.Dispose();
 
-    private sealed class OpenPart : IDisposable
+    private sealed class CachedFileHandle : IDisposable
     {
         private SafeFileHandle? _handle;
         private string _path = "";

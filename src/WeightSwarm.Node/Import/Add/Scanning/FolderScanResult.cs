@@ -19,7 +19,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     public long Bytes => Stamp.Bytes;
 
     /// <summary>The database record for this file when it is seeded from its original location.</summary>
-    internal InPlaceFileStamp InPlace => InPlaceFileStamp.FromStamp(Path, Stamp);
+    internal UserFileFingerprint InPlace => UserFileFingerprint.FromStamp(Path, Stamp);
 }
 
 /// <summary>

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// does not list is kept until a scan has shown it to be incomplete.
 /// </summary>
 internal sealed partial class DonatedDataEraser(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, Clock clock, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, IdenticalFileFinder identical,
     LocalModelSeeder locals, UnrecordedSliceScanner scanner, ILogger<DonatedDataEraser> log)
 {
@@ -113,7 +113,7 @@ internal sealed partial class DonatedDataEraser(
             if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
             folder.Duplicates = SliceSet.Create(folder.Duplicates.Slices.Except(slices.Slices));
             store.Trash.RemoveEmptied(folder.Key, slices.Slices);
-            warnings.Clear(new ReplicaWarnings.ModelFilesSubject(folder.SaveFolder));
+            warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(folder.SaveFolder));
             LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)

@@ -17,13 +17,14 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// unavailable ("away"): the network counts them like those of an offline node, not as lost.
 /// </summary>
 internal sealed partial class DonatedReplicaLoader(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
 {
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
 
-    private sealed record OpenedFolder(ReplicaFolder Folder, SliceSet Verified, SliceSet Trash, SliceSet Suspect);
+    private sealed record LoadedReplicaFolder(
+        ReplicaFolder Folder, SliceSet Verified, SliceSet Trash, SliceSet Suspect);
 
     /// <summary>Loads a model that is not loaded. Does nothing if no donation has a folder for it.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
@@ -35,13 +36,13 @@ internal sealed partial class DonatedReplicaLoader(
         var recorded = store.Models.ListFolders(model)
             .Where(local => !local.InPlace && !store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)).ToList();
         if (!ForgetUnavailable(model) && recorded.Count == 0) return;
-        List<OpenedFolder> opened = [];
+        List<LoadedReplicaFolder> opened = [];
         foreach (var local in recorded)
             if (await TryOpenAsync(content, local) is { } folder)
                 opened.Add(folder);
         var replica = opened.Count == 0 ? null : CreateReplica(content, opened);
         if (replica is not null) await locals.ServeAsync(replica, stopping);
-        else inbox.Post(new CoreInput.TrashHeld(model, SliceSet.Empty));
+        else inbox.Post(new CoreInput.TrashedSlicesChanged(model, SliceSet.Empty));
         var held = replica?.Held ?? SliceSet.Empty;
         var away = recorded.Where(local => !opened.Exists(each => each.Folder.Key == local.Key))
             .SelectMany(local => local.Verified.Slices).Except(held.Slices);
@@ -103,7 +104,8 @@ internal sealed partial class DonatedReplicaLoader(
     public bool ForgetUnavailable(Hash256 model)
     {
         if (!table.Unavailable.TryRemove(model, out var folders)) return false;
-        foreach (var folder in folders) warnings.Clear(new ReplicaWarnings.UnreadableFilesSubject(folder.Key.Folder));
+        foreach (var folder in folders)
+            warnings.Clear(new ReplicaWarnings.UnreadableFilesWarningKey(folder.Key.Folder));
         return true;
     }
 
@@ -132,11 +134,11 @@ internal sealed partial class DonatedReplicaLoader(
         }
     }
 
-    private async Task<OpenedFolder?> TryOpenAsync(ValidatedModelMetadata content, LocalModelFolder local)
+    private async Task<LoadedReplicaFolder?> TryOpenAsync(ValidatedModelMetadata content, LocalModelFolder local)
     {
         var (key, donation) = (local.Key, local.Donation!.Value);
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
-            || generations.Compare(status) != DonatedFolderAge.InStep
+            || generations.Compare(status) != FolderRollbackState.InStep
             // The engine creates a missing folder, which it cannot do here.
             || !status.IsWritable && !Directory.Exists(key.Folder))
         {
@@ -145,19 +147,19 @@ internal sealed partial class DonatedReplicaLoader(
         }
         var folder = locals.OpenFolder(content, key, status);
         if (await FindUnreadableAsync(content, folder) is not { } path)
-            return new OpenedFolder(
+            return new LoadedReplicaFolder(
                 folder, local.Verified, store.Trash.GetRestorable(key), SliceSet.Create(store.Scrubs.ListSuspect(key)));
         AddUnavailable(new UnavailableFolder(key, donation, path));
         LogNotLoaded(content.Entry.Model, $"{path}: permission denied");
         warnings.Set(
-            new ReplicaWarnings.UnreadableFilesSubject(key.Folder),
+            new ReplicaWarnings.UnreadableFilesWarningKey(key.Folder),
             $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
             $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}", key.Model);
         return null;
     }
 
     /// <summary>Assigns each slice to a folder, preferring verified, then trashed, suspect and partial data.</summary>
-    private LocalReplica CreateReplica(ValidatedModelMetadata content, List<OpenedFolder> opened)
+    private LocalReplica CreateReplica(ValidatedModelMetadata content, List<LoadedReplicaFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.
         var available = (opened.Count == 1 ? [] : ledger.GetStatus())
@@ -176,9 +178,9 @@ internal sealed partial class DonatedReplicaLoader(
             store.Models.ForgetSlices(each.Folder.Key, duplicates);
             each.Folder.Scan.IsFlagged = true;
         }
-        SliceSet Collect(Func<OpenedFolder, SliceSet> select) =>
+        SliceSet Collect(Func<LoadedReplicaFolder, SliceSet> select) =>
             SliceSet.Create(Enumerable.Range(0, homes.Length).Where(slice => select(homes[slice]).Contains(slice)));
-        var states = new SliceStates(
+        var states = new SliceStateMachine(
             content.Entry.Model, homes.Length, Collect(f => f.Verified), Collect(f => f.Trash),
             Collect(f => f.Suspect));
         var replica = new LocalReplica(content, [.. opened.Select(each => each.Folder)], states)

@@ -43,7 +43,7 @@ internal static class DownloadedFileMover
     }
 
     private static void SplitFile(
-        MetainfoFile file, string from, string destination, ModelDiskLayout layout, long pieceLength)
+        MetainfoFileEntry file, string from, string destination, ModelDiskLayout layout, long pieceLength)
     {
         var (source, target) = (Path.Combine(from, file.Path), Path.Combine(destination, file.Path));
         var parts = layout.All.Where(part => part.FirstPiece >= file.FirstPiece && part.Pieces > 0

@@ -15,12 +15,12 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed class DownloadedModelImporter(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
-    LocalModelSeeder locals, DonatedReplicaLoader loader, DonationGenerationCounter generations,
+    LocalModelSeeder locals, DonatedReplicaLoader loader, FolderRollbackDetector generations,
     StoredSliceTracker holdings)
 {
     /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
     /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
-    public async Task IngestAsync(ReplicaWorkQueue.Ingest request, CancellationToken stopping)
+    public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadRequest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);
         holdings.PublishAdded(entry.ModelId);

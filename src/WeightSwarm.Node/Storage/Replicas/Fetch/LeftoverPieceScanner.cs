@@ -43,7 +43,7 @@ internal sealed partial class LeftoverPieceScanner(
         return total;
     }
 
-    private async Task<ReplicaWorkQueue.Work?> ScanAsync(
+    private async Task<ReplicaWorkQueue.WorkItem?> ScanAsync(
         LocalReplica replica, SliceSet slices, CancellationToken stopping)
     {
         var models = slices.Slices.GroupBy(replica.GetFolder)

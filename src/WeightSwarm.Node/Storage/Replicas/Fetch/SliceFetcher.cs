@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 internal sealed class SliceFetcher(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents,
-    SliceTrashBin trash, SlicePlacer placer, NewReplicaPreparer opener, LeftoverPieceScanner leftovers,
-    SliceFlusher flusher, IdenticalFileFinder identical, SharedFileDamagePropagator shared)
+    SliceTrashBin trash, SlicePlacer placer, EmptyReplicaCreator opener, LeftoverPieceScanner leftovers,
+    SliceFlusher flusher, IdenticalFileFinder identical, HardLinkDamagePropagator shared)
 {
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -20,7 +20,7 @@ internal sealed class SliceFetcher(
     }
 
     /// <summary>Starts or fails the waiting fetches once a model's metadata arrives or proves unavailable.</summary>
-    public async Task OnPreparedAsync(ReplicaWorkQueue.ContentPrepared prepared, CancellationToken stopping)
+    public async Task OnPreparedAsync(ReplicaWorkQueue.MetadataFetched prepared, CancellationToken stopping)
     {
         var slices = opener.DequeueWaiting(prepared);
         if (slices.Count == 0) return;

@@ -78,7 +78,7 @@ internal sealed class SlicePlacer(
             locals.SaveEntry(content.Entry);
             var folder = locals.OpenFolder(content, key, status);
             store.Models.Add(key, donation, []);
-            warnings.Clear(new ReplicaWarnings.ModelFilesSubject(key.Folder));
+            warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(key.Folder));
             await locals.OnCreatedAsync(content, donation, key.Folder, stopping);
             return folder;
         }

@@ -20,7 +20,7 @@ internal sealed partial class SliceTrashBin(
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
-    public void Put(CoreOutput.MoveToTrash release)
+    public void Put(CoreOutput.TrashSliceRequest release)
     {
         if (!table.Models.TryGetValue(release.Model, out var replica) || replica.InPlace ||
             replica[release.Slice] != SliceState.Held) return;
@@ -75,7 +75,7 @@ internal sealed partial class SliceTrashBin(
 
     /// <summary>Deletes trash that has expired, exceeds the donated space, or was half deleted in a crash.</summary>
     public async Task UpdateAsync(
-        IEnumerable<DonatedFolderStatus> donations, Timings timings, CancellationToken stopping)
+        IEnumerable<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);

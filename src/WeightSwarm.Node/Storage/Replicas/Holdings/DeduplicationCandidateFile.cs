@@ -17,7 +17,7 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
     public const long MinBytes = 64 << 10;
 
     /// <summary>The file's size, pieces and Merkle root. Files with equal size and root are identical.</summary>
-    public MetainfoFile Layout => Replica.Content.Metainfo.Files[Index];
+    public MetainfoFileEntry Layout => Replica.Content.Metainfo.Files[Index];
 
     public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
 

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// is assigned to one folder; a missing slice is fetched into the folder that it is assigned to.
 /// </summary>
 internal sealed class LocalReplica(
-    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, SliceStates slices)
+    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, SliceStateMachine slices)
 {
     private readonly ReplicaFolder[] _folderOfSlice = [.. Enumerable.Repeat(folders[0], content.Entry.Slices)];
     // Slices whose fetch has started since loading. The engine may write to them even after a cancellation.
@@ -37,7 +37,7 @@ internal sealed class LocalReplica(
     public bool InPlace => Folders[0].Donation is null;
 
     /// <summary>The state of the owner's own files when they were hashed; empty for a donated folder.</summary>
-    public ImmutableArray<InPlaceFileStamp> Files { get; set; } = [];
+    public ImmutableArray<UserFileFingerprint> Files { get; set; } = [];
 
     /// <summary>Whether a slice has changed folders since the model was added to the engine.</summary>
     public bool NeedsReload { get; set; }
@@ -91,7 +91,7 @@ internal sealed class LocalReplica(
     /// The state of the model's download origin (the URL that it came from) as a source in the BitTorrent engine; null
     /// until first checked.
     /// </summary>
-    public DownloadOriginWebSeed? Origin { get; set; }
+    public WebSeedAttacher? Origin { get; set; }
 
     public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
 
@@ -293,7 +293,7 @@ internal sealed class LocalReplica(
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
 
     /// <summary>Returns the engine's description of where a torrent of this model is stored.</summary>
-    public TorrentSpec CreateTorrentSpec(StoredTorrent torrent) => new()
+    public TorrentSpec CreateTorrentSpec(OnDiskMetainfo torrent) => new()
     {
         Stored = torrent,
         SaveFolder = Folders[0].SaveFolder,

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <c>IsResolved</c>, if given, returns whether the cause has gone.
 /// </summary>
 internal sealed record ReplicaWarning(
-    ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
+    ReplicaWarnings.ReplicaWarningKey Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
 
 /// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
 internal sealed class ReplicaWarnings(TimeProvider time)
@@ -19,13 +19,13 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     private static readonly TimeSpan _openFilesQuietTime = TimeSpan.FromMinutes(2),
         _errorQuietTime = TimeSpan.FromDays(1);
 
-    private readonly ConcurrentDictionary<ReplicaWarningSubject, ReplicaWarning> _warnings = new();
+    private readonly ConcurrentDictionary<ReplicaWarningKey, ReplicaWarning> _warnings = new();
 
     internal IReadOnlyCollection<ReplicaWarning> All => [.. _warnings.Values];
 
     /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
     internal bool Set(
-        ReplicaWarningSubject subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
+        ReplicaWarningKey subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
     {
         var isNew = !_warnings.TryGetValue(subject, out var old) || old.Text != text;
         _warnings[subject] = new ReplicaWarning(subject, text, remedy, model, isResolved);
@@ -39,7 +39,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     /// <param name="file">The affected file, if known.</param>
     internal void SetFileError(string folder, string problem, Exception error, string? file = null)
     {
-        var (subject, text) = (new ModelFilesSubject(folder), $"{problem}: {error.Message}");
+        var (subject, text) = (new ModelFilesWarningKey(folder), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
@@ -52,17 +52,17 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     }
 
     internal void SetTooManyOpenFiles(string detail) => Set(
-        new OpenFilesSubject(), $"The daemon has run out of file descriptors: {detail}",
+        new OpenFileLimitWarningKey(), $"The daemon has run out of file descriptors: {detail}",
         $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}", isResolved: After(_openFilesQuietTime));
 
     /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
-    internal bool Clear(ReplicaWarningSubject subject) => _warnings.TryRemove(subject, out _);
+    internal bool Clear(ReplicaWarningKey subject) => _warnings.TryRemove(subject, out _);
 
     internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
 
     /// <summary>Clears the warnings about a model's folder, or about all model folders in a donation.</summary>
     internal void ClearFolder(string folder) => ClearAll(
-        warning => warning.Subject is ModelFolderSubject each && DonatedFolderPaths.IsWithin(each.Folder, folder));
+        warning => warning.Subject is ModelFolderWarningKey each && DonatedFolderPaths.IsWithin(each.Folder, folder));
 
     /// <summary>Clears the warnings whose cause has gone. May read file metadata.</summary>
     internal void ClearResolved() => ClearAll(warning => warning.IsResolved?.Invoke() == true);
@@ -78,25 +78,25 @@ internal sealed class ReplicaWarnings(TimeProvider time)
         return () => time.GetElapsedTime(started) >= quietTime;
     }
 
-    internal abstract record ReplicaWarningSubject;
+    internal abstract record ReplicaWarningKey;
 
-    internal abstract record ModelFolderSubject(string Folder) : ReplicaWarningSubject;
+    internal abstract record ModelFolderWarningKey(string Folder) : ReplicaWarningKey;
 
-    internal sealed record ModelFilesSubject(string Folder) : ModelFolderSubject(Folder);
+    internal sealed record ModelFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
 
-    internal sealed record UnreadableFilesSubject(string Folder) : ModelFolderSubject(Folder);
+    internal sealed record UnreadableFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
 
-    internal sealed record MissingFilesSubject(string Folder) : ModelFolderSubject(Folder);
+    internal sealed record MissingFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
 
-    internal sealed record CorruptSliceSubject(string Folder, int Slice) : ModelFolderSubject(Folder);
+    internal sealed record CorruptSliceWarningKey(string Folder, int Slice) : ModelFolderWarningKey(Folder);
 
-    internal sealed record FullVolumeSubject(Guid Donation) : ReplicaWarningSubject;
+    internal sealed record FullVolumeWarningKey(Guid Donation) : ReplicaWarningKey;
 
     /// <summary>A donated folder whose slices are all being verified again.</summary>
-    internal sealed record ReverifyingSubject(string Folder) : ReplicaWarningSubject;
+    internal sealed record ReverifyingWarningKey(string Folder) : ReplicaWarningKey;
 
-    internal sealed record OpenFilesSubject : ReplicaWarningSubject;
+    internal sealed record OpenFileLimitWarningKey : ReplicaWarningKey;
 
     /// <summary>Files left in a donated folder after its space was given back to the owner.</summary>
-    internal sealed record LeftoverFilesSubject(string Folder) : ReplicaWarningSubject;
+    internal sealed record LeftoverFilesWarningKey(string Folder) : ReplicaWarningKey;
 }

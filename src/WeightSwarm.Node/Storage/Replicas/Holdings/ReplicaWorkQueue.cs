@@ -16,8 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal sealed class ReplicaWorkQueue
 {
-    private readonly Channel<Work> _work =
-        Channel.CreateUnbounded<Work>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<WorkItem> _work =
+        Channel.CreateUnbounded<WorkItem>(new UnboundedChannelOptions { SingleReader = true });
 
     private readonly Channel<bool> _inPlace = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -30,68 +30,70 @@ internal sealed class ReplicaWorkQueue
     private readonly Dictionary<Hash256, long> _staleBefore = [];
     private long _sequence;
 
-    internal abstract record Work;
+    internal abstract record WorkItem;
 
-    internal sealed record StartFetch(Hash256 Model, int Slice, long Sequence) : Work;
+    internal sealed record StartFetchRequest(Hash256 Model, int Slice, long Sequence) : WorkItem;
 
-    internal sealed record StopFetch(Hash256 Model, int Slice) : Work;
+    internal sealed record StopFetchRequest(Hash256 Model, int Slice) : WorkItem;
 
-    internal sealed record EngineEvent(TorrentEvent Event) : Work;
+    internal sealed record TorrentEventReceived(TorrentEvent Event) : WorkItem;
 
-    internal sealed record ContentPrepared(Hash256 Model, ValidatedModelMetadata? Content, string Problem) : Work;
+    internal sealed record MetadataFetched(Hash256 Model, ValidatedModelMetadata? Content, string Problem) : WorkItem;
 
-    internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : Work;
+    internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : WorkItem;
 
-    internal sealed record Adopt(
-        ValidatedModelMetadata Content, string SourceFolder, ImmutableArray<InPlaceFileStamp> Files, SliceSet Slices,
-        TaskCompletionSource Done) : Work;
+    internal sealed record SeedUserFilesRequest(
+        ValidatedModelMetadata Content, string SourceFolder, ImmutableArray<UserFileFingerprint> Files, SliceSet Slices,
+        TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record Ingest(
-        ValidatedModelMetadata Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
+    internal sealed record ImportDownloadRequest(
+        ValidatedModelMetadata Content, Guid Donation, string Folder, TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record Reconcile(TaskCompletionSource Done) : Work;
+    internal sealed record ReconcileReplicasRequest(TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record ReplaceNetwork(Func<Task> ReplaceCore, TaskCompletionSource Done) : Work;
+    internal sealed record SwitchNetworkRequest(Func<Task> ReplaceCore, TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record Rebuild(LocalModelFolder Local, Entry Entry) : Work;
+    internal sealed record RegisterReplicaRequest(LocalModelFolder Local, Entry Entry) : WorkItem;
 
-    internal sealed record Unshare(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : Work;
+    internal sealed record StopSharingRequest(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record EndDrain(TaskCompletionSource<int> Done) : Work;
+    internal sealed record CancelDrainRequest(TaskCompletionSource<int> Done) : WorkItem;
 
-    internal sealed record CheckInPlace(LocalModelKey Key) : Work;
+    internal sealed record CheckUserFilesRequest(LocalModelKey Key) : WorkItem;
 
-    internal sealed record SliceChecked(SliceVerificationResult Finding, TaskCompletionSource Done) : Work;
+    internal sealed record SliceChecked(SliceVerificationResult Finding, TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings) : Work;
+    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings)
+        : WorkItem;
 
-    internal sealed record AuditFailed(LocalReplica Replica, int Slice) : Work;
+    internal sealed record AuditFailed(LocalReplica Replica, int Slice) : WorkItem;
 
-    internal sealed record Invocation(Func<CancellationToken, Task> Run, TaskCompletionSource Done) : Work;
+    internal sealed record QueuedCallback(Func<CancellationToken, Task> Run, TaskCompletionSource Done) : WorkItem;
 
     internal sealed record FilesCompared(
         LocalReplica Replica, IReadOnlyList<DuplicateFilePair> Duplicates, bool IsComplete)
-        : Work;
+        : WorkItem;
 
-    internal sealed record TrashSlices(CoreOutput.MoveToTrash Release, long Sequence) : Work;
+    internal sealed record TrashSliceRequest(CoreOutput.TrashSliceRequest Release, long Sequence) : WorkItem;
 
-    internal sealed record EvictSlice(Hash256 Model, int Slice, long Sequence) : Work;
+    internal sealed record EvictSliceRequest(Hash256 Model, int Slice, long Sequence) : WorkItem;
 
-    internal sealed record PeerCalled(Hash256 Model, IPEndPoint Address) : Work;
+    internal sealed record DialBackRequested(Hash256 Model, IPEndPoint Address) : WorkItem;
 
-    internal sealed record Refresh : Work;
+    internal sealed record PollReplicasRequest : WorkItem;
 
-    internal ChannelReader<Work> Reader => _work.Reader;
+    internal ChannelReader<WorkItem> Reader => _work.Reader;
 
-    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextSequence()));
+    public void Start(Hash256 model, int slice) => Post(new StartFetchRequest(model, slice, NextSequence()));
 
-    public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
+    public void Stop(Hash256 model, int slice) => Post(new StopFetchRequest(model, slice));
 
     /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
-    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
+    public void MoveToTrash(CoreOutput.TrashSliceRequest release) =>
+        Post(new TrashSliceRequest(release, NextSequence()));
 
     /// <summary>Queues the deletion of a cached slice, after another node has proved that it has a copy.</summary>
-    public void Evict(Hash256 model, int slice) => Post(new EvictSlice(model, slice, NextSequence()));
+    public void Evict(Hash256 model, int slice) => Post(new EvictSliceRequest(model, slice, NextSequence()));
 
     /// <summary>
     /// Serves the owner's own model files from where they are. Completes once they are loaded into the BitTorrent
@@ -102,10 +104,11 @@ internal sealed class ReplicaWorkQueue
     /// <param name="files">The files as they were when they were hashed.</param>
     /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
-        ValidatedModelMetadata content, string folder, ImmutableArray<InPlaceFileStamp> files, SliceSet? slices = null)
+        ValidatedModelMetadata content, string folder, ImmutableArray<UserFileFingerprint> files,
+        SliceSet? slices = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new Adopt(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
+        Post(new SeedUserFilesRequest(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
         return done.Task;
     }
 
@@ -117,7 +120,7 @@ internal sealed class ReplicaWorkQueue
     public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new Ingest(content, donation, folder, done));
+        Post(new ImportDownloadRequest(content, donation, folder, done));
         return done.Task;
     }
 
@@ -125,21 +128,22 @@ internal sealed class ReplicaWorkQueue
     /// Loads and shares local models to match the database and the current network. The replica loop does this every
     /// second; call it only to wait for the result.
     /// </summary>
-    public Task ReconcileAsync() => RunAsync(done => new Reconcile(done));
+    public Task ReconcileAsync() => RunAsync(done => new ReconcileReplicasRequest(done));
 
     /// <summary>
     /// Switches networks: stops sharing and fetching for the current one, lets the caller replace the swarm core, then
     /// reports the stored slices and free space to the new core.
     /// </summary>
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
-    public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
+    public Task ReplaceNetworkAsync(Func<Task> replaceCore) =>
+        RunAsync(done => new SwitchNetworkRequest(replaceCore, done));
 
     /// <summary>
     /// Stops sharing a model, optionally deleting its donated files without waiting for other copies. Completes once
     /// the owner's files are no longer served.
     /// </summary>
     public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
-        RunAsync(done => new Unshare(model, deleteFiles, done));
+        RunAsync(done => new StopSharingRequest(model, deleteFiles, done));
 
     /// <summary>
     /// Stops draining the node: slices that were handed over to peers but are still on disk are held again. Returns
@@ -148,7 +152,7 @@ internal sealed class ReplicaWorkQueue
     public Task<int> EndDrainAsync()
     {
         var done = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new EndDrain(done));
+        Post(new CancelDrainRequest(done));
         return done.Task;
     }
 
@@ -168,7 +172,7 @@ internal sealed class ReplicaWorkQueue
     public async Task<T> InvokeAsync<T>(Func<CancellationToken, Task<T>> run)
     {
         T result = default!;
-        await RunAsync(done => new Invocation(async stopping => result = await run(stopping), done));
+        await RunAsync(done => new QueuedCallback(async stopping => result = await run(stopping), done));
         return result;
     }
 
@@ -190,10 +194,10 @@ internal sealed class ReplicaWorkQueue
 
     internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
 
-    internal void Post(Work work) => _work.Writer.TryWrite(work);
+    internal void Post(WorkItem work) => _work.Writer.TryWrite(work);
 
     /// <summary>Runs slow work outside the loop, and queues its result.</summary>
-    internal void RunInBackground(Func<Task<Work?>> work) => _background.Start(async () =>
+    internal void RunInBackground(Func<Task<WorkItem?>> work) => _background.Start(async () =>
     {
         if (await work() is { } next) Post(next);
     });
@@ -206,7 +210,7 @@ internal sealed class ReplicaWorkQueue
 
     private long NextSequence() => Interlocked.Increment(ref _sequence);
 
-    private async Task RunAsync(Func<TaskCompletionSource, Work> create)
+    private async Task RunAsync(Func<TaskCompletionSource, WorkItem> create)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(create(done));

@@ -34,7 +34,7 @@ internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queu
         if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
     }
 
-    private static async Task<ReplicaWorkQueue.Work?> FlushAsync(
+    private static async Task<ReplicaWorkQueue.WorkItem?> FlushAsync(
         LocalReplica replica, ReplicaFolder folder, int slice, Task written, CancellationToken stopping)
     {
         try

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal sealed partial class StoredSliceTracker(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
-    WorkPauseGate gate, DonationGenerationCounter generations, ModelCatalogueStatusLookup listings,
+    WorkPauseGate gate, FolderRollbackDetector generations, ModelCatalogueStatusLookup listings,
     ILogger<StoredSliceTracker> log)
 {
     // Reservations of stopped fetches whose data on disk has not been counted yet.
@@ -40,12 +40,12 @@ internal sealed partial class StoredSliceTracker(
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
         if (GetAway(model).Contains(slice)) SetAway(model, GetAway(model).Without(slice));
-        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(folder.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(folder.SaveFolder));
         if (folder.Donation is { } donation)
         {
             generations.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
-            warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation));
+            warnings.Clear(new ReplicaWarnings.FullVolumeWarningKey(donation));
         }
         if (replica.Reserved.Remove(slice, out var reservation))
         {
@@ -77,7 +77,7 @@ internal sealed partial class StoredSliceTracker(
     public void ClearSuspect(LocalModelKey key, int slice)
     {
         store.Scrubs.ClearSuspect(key, slice);
-        warnings.Clear(new ReplicaWarnings.CorruptSliceSubject(key.Folder, slice));
+        warnings.Clear(new ReplicaWarnings.CorruptSliceWarningKey(key.Folder, slice));
     }
 
     /// <summary>Handles a failed fetch: frees its reserved disk space and lets the planner try again.</summary>
@@ -134,7 +134,7 @@ internal sealed partial class StoredSliceTracker(
     public void PublishHeld(LocalReplica replica)
     {
         if (!replica.IsShared) return;
-        inbox.Post(new CoreInput.SlicesHeld(replica.Entry.ModelId, replica.Held, replica.InPlace));
+        inbox.Post(new CoreInput.HeldSlicesReported(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
     /// <summary>Notifies the swarm core that the owner added a model, so its cached slices become replicas.</summary>
@@ -150,7 +150,7 @@ internal sealed partial class StoredSliceTracker(
 
     public void PublishTrash(LocalReplica replica)
     {
-        if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
+        if (replica.IsShared) inbox.Post(new CoreInput.TrashedSlicesChanged(replica.Entry.ModelId, replica.Trash));
     }
 
     /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
@@ -175,7 +175,7 @@ internal sealed partial class StoredSliceTracker(
         var model = entry.ModelId;
         if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).Shares(entry)) away = SliceSet.Empty;
         PublishLost(model, GetAway(model).Slices.Except(away.Slices).Except(held.Slices));
-        if (!away.IsEmpty) inbox.Post(new CoreInput.SlicesHeld(model, away, inPlace));
+        if (!away.IsEmpty) inbox.Post(new CoreInput.HeldSlicesReported(model, away, inPlace));
         SetAway(model, away);
     }
 
@@ -191,7 +191,7 @@ internal sealed partial class StoredSliceTracker(
     public void PublishProgress(LocalReplica replica)
     {
         foreach (var slice in replica.Wanted)
-            inbox.Post(new CoreInput.SliceProgress(
+            inbox.Post(new CoreInput.SliceFetchProgressed(
                 replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice)));
     }
 
@@ -225,7 +225,7 @@ internal sealed partial class StoredSliceTracker(
     {
         if (away.IsEmpty) _away.Remove(model);
         else _away[model] = away;
-        inbox.Post(new CoreInput.SlicesAway(model, away));
+        inbox.Post(new CoreInput.UnavailableSlicesChanged(model, away));
     }
 
     private void Withdraw(LocalReplica replica, int slice, string reason, SliceState to)

@@ -17,13 +17,13 @@ internal sealed partial class ChangedFileVerifier(
 
     private readonly HashSet<LocalModelKey> _running = [];
     // For each folder, the versions of its files that were found to differ from the model.
-    private readonly Dictionary<LocalModelKey, Dictionary<string, InPlaceFileStamp>> _different = [];
+    private readonly Dictionary<LocalModelKey, Dictionary<string, UserFileFingerprint>> _different = [];
     private Task _last = Task.CompletedTask;
 
     /// <summary>The files that passed and failed verification, each with its metadata from before the read.</summary>
-    internal sealed record Completed(
-        LocalModelKey Key, string Model, List<InPlaceFileStamp> Same, List<InPlaceFileStamp> Different)
-        : ReplicaWorkQueue.Work;
+    internal sealed record FilesVerified(
+        LocalModelKey Key, string Model, List<UserFileFingerprint> Same, List<UserFileFingerprint> Different)
+        : ReplicaWorkQueue.WorkItem;
 
     public bool IsRunning(Hash256? model) => _running.Any(key => model is null || key.Model == model);
 
@@ -47,17 +47,18 @@ internal sealed partial class ChangedFileVerifier(
         _last = task;
         queue.RunInBackground(() => task);
 
-        async Task<ReplicaWorkQueue.Work?> VerifyAsync()
+        async Task<ReplicaWorkQueue.WorkItem?> VerifyAsync()
         {
             await previous;
             using var thread = new DiskReaderThread("reverify", idle: false);
             var same = await thread.RunAsync(() => FindSame(content, key, stamps, stopping));
-            return new Completed(key, content.Entry.Model, same ?? [], same is null ? [] : [.. stamps.Except(same)]);
+            return new FilesVerified(
+                key, content.Entry.Model, same ?? [], same is null ? [] : [.. stamps.Except(same)]);
         }
     }
 
     /// <summary>Stores the new timestamps and inode numbers of the files whose contents are unchanged.</summary>
-    public void OnCompleted(Completed completed)
+    public void OnCompleted(FilesVerified completed)
     {
         var key = completed.Key;
         _running.Remove(key);
@@ -71,8 +72,8 @@ internal sealed partial class ChangedFileVerifier(
     }
 
     /// <summary>Returns the files that match the model; null, after a pause, if that cannot be decided now.</summary>
-    private List<InPlaceFileStamp>? FindSame(
-        ValidatedModelMetadata content, LocalModelKey key, List<InPlaceFileStamp> stamps, CancellationToken stopping)
+    private List<UserFileFingerprint>? FindSame(
+        ValidatedModelMetadata content, LocalModelKey key, List<UserFileFingerprint> stamps, CancellationToken stopping)
     {
         try
         {

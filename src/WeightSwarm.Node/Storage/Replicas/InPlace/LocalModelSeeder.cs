@@ -28,16 +28,16 @@ internal sealed class LocalModelSeeder(
         ValidatedModelMetadata content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
     {
         var (key, entry) = (local.Key, content.Entry);
-        var saveFolder = InPlaceSeedingFolder.GetSaveFolder(state, key.Model);
-        InPlaceSeedingFolder.Link(content.Metainfo, key.Folder, saveFolder);
+        var saveFolder = SeededUserFolder.GetSaveFolder(state, key.Model);
+        SeededUserFolder.Link(content.Metainfo, key.Folder, saveFolder);
         var folder = new ReplicaFolder(
-            key, donation: null, isComplete ? saveFolder : InPlaceSeedingFolder.GetUnchangedFolder(state, key.Model),
+            key, donation: null, isComplete ? saveFolder : SeededUserFolder.GetUnchangedFolder(state, key.Model),
             ModelDiskLayout.CreateUncut(content.Metainfo))
         {
             Scan = { IsFlagged = store.Models.Marks.Has(key, ModelFolderFlag.Scan) },
         };
         var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
-        var states = new SliceStates(entry.Model, entry.Slices, local.Verified, trash: SliceSet.Empty, suspect);
+        var states = new SliceStateMachine(entry.Model, entry.Slices, local.Verified, trash: SliceSet.Empty, suspect);
         return ServeAsync(new LocalReplica(content, [folder], states) { Files = local.Files }, stopping);
     }
 

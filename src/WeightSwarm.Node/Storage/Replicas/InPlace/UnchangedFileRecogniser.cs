@@ -26,7 +26,7 @@ internal sealed partial class UnchangedFileRecogniser(
     {
         var folder = local.Key.Folder;
         var now = local.Files.ToImmutableDictionary(
-            file => file, file => InPlaceSeedingFolder.FindRenewedStamp(folder, file));
+            file => file, file => SeededUserFolder.FindRenewedStamp(folder, file));
         var renewed = local.Files.Where(file => now[file] is not null).ToArray();
         if (renewed.Length == 0) return local;
         Random.Shared.Shuffle(renewed);

@@ -16,7 +16,7 @@ internal static class WatchedFolderSelector
 
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>
-        [.. locals.SelectMany(List).Distinct().Take(DescriptorBudget.Current.FolderWatchers)];
+        [.. locals.SelectMany(List).Distinct().Take(FileDescriptorBudget.Current.FolderWatchers)];
 
     private static IEnumerable<WatchedFolder> List(LocalModelFolder local)
     {

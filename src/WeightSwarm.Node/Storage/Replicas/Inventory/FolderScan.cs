@@ -64,7 +64,7 @@ internal sealed class FolderScan
             }
             (isLacking ? incomplete : elsewhere).Add(slice);
             if (Folder.IsWritable)
-                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => FilledHolePuncher.Punch(
+                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => SparseHoleRestorer.Punch(
                     range, isLacking, Replica.WriteLock, () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
         }
         var duplicates = ModelFolderInspector.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);

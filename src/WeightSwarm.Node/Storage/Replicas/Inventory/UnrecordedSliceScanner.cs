@@ -23,8 +23,8 @@ internal sealed partial class UnrecordedSliceScanner(
     /// <summary>
     /// The outcome of a scan. Without findings, the folder was unchanged, still changing or unreadable.
     /// </summary>
-    internal sealed record Completed(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
-        : ReplicaWorkQueue.Work;
+    internal sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
+        : ReplicaWorkQueue.WorkItem;
 
     /// <summary>
     /// Starts the scans of a model's folders that are due, at most one per <paramref name="planMs"/>.
@@ -63,7 +63,7 @@ internal sealed partial class UnrecordedSliceScanner(
     }
 
     /// <summary>Records a scan's findings, and flushes the intact slices so that they are held again.</summary>
-    public async Task OnScannedAsync(Completed completed, CancellationToken stopping)
+    public async Task OnScannedAsync(ScanCompleted completed, CancellationToken stopping)
     {
         var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
         var state = folder.Scan;
@@ -101,7 +101,7 @@ internal sealed partial class UnrecordedSliceScanner(
         queue.RunInBackground(() => task);
     }
 
-    private async Task<ReplicaWorkQueue.Work?> RunAsync(
+    private async Task<ReplicaWorkQueue.WorkItem?> RunAsync(
         Task previous, FolderScan scan, Func<long, bool> isDue, CancellationToken stopping)
     {
         await previous;
@@ -110,15 +110,15 @@ internal sealed partial class UnrecordedSliceScanner(
         try
         {
             var fingerprint = await Task.Run(scan.ReadFingerprint, CancellationToken.None);
-            if (!isDue(fingerprint)) return new Completed(scan, fingerprint, Findings: null);
+            if (!isDue(fingerprint)) return new ScanCompleted(scan, fingerprint, Findings: null);
             using var thread = new DiskReaderThread("scan", idle: false);
             var findings = await thread.RunAsync(() => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded));
-            return IsLoaded() ? new Completed(scan, fingerprint, findings) : null;
+            return IsLoaded() ? new ScanCompleted(scan, fingerprint, findings) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogFailed(scan.Folder.SaveFolder, e.Message);
-            return new Completed(scan, Fingerprint: null, Findings: null);
+            return new ScanCompleted(scan, Fingerprint: null, Findings: null);
         }
     }
 

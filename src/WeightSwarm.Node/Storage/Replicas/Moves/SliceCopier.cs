@@ -26,7 +26,7 @@ internal sealed class SliceCopier(
     {
         var metainfo = source.Content.Metainfo.WithHashes();
         var (from, to) =
-            (new PieceSourceFolder(source.Root, source.Files), new PieceSourceFolder(target.Root, target.Files));
+            (new LocalPieceSource(source.Root, source.Files), new LocalPieceSource(target.Root, target.Files));
         var (isBegun, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)

@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, SlicePlacer placer, SliceTrashBin trash, DonatedDataEraser eraser,
     Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
@@ -30,15 +30,15 @@ internal sealed partial class SliceMover(
     private const long BatchBytes = 4L << 30;
     private const long RetryMs = 60_000;
 
-    private Batch? _running;
+    private MoveBatch? _running;
 
     /// <summary>Slices being moved from one folder to another, with the space that is reserved for them.</summary>
-    internal sealed record Batch(
+    internal sealed record MoveBatch(
         LocalReplica Replica, ReplicaFolder Source, ReplicaFolder Target, SliceSet Slices, SpaceReservation? Space);
 
     /// <summary>The result of a move: the slices verified in the target, and any corrupt slice or error.</summary>
-    internal sealed record Completed(Batch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
-        : ReplicaWorkQueue.Work;
+    internal sealed record MoveCompleted(MoveBatch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
+        : ReplicaWorkQueue.WorkItem;
 
     /// <summary>Starts the first of the planned moves that can start, unless a batch is running.</summary>
     public async Task UpdateAsync(IEnumerable<SliceMove> moves, CancellationToken stopping)
@@ -65,7 +65,7 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>Switches the copied slices to their new folder, and deletes them from the old one.</summary>
-    public async Task OnCompletedAsync(Completed completed, CancellationToken stopping)
+    public async Task OnCompletedAsync(MoveCompleted completed, CancellationToken stopping)
     {
         var (replica, source, target, _, space) = completed.Batch;
         if (_running == completed.Batch) _running = null;
@@ -76,7 +76,7 @@ internal sealed partial class SliceMover(
         if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
 
         if (ledger.GetStatus(target.Donation.Value) is not { } status || !target.Matches(status)
-            || generations.Compare(status) != DonatedFolderAge.InStep) return;
+            || generations.Compare(status) != FolderRollbackState.InStep) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
         // A scan accounts for whatever else was written to the target.
         target.Scan.IsRequested |= verified.Count < completed.Batch.Slices.Count;
@@ -88,7 +88,7 @@ internal sealed partial class SliceMover(
         if (source.IsWritable && replica.GetSlicesIn(target, verified) is { IsEmpty: false } done)
             await eraser.EraseAsync(replica, source, done, stopping);
         // Continue with the next batch without waiting for the timer.
-        if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.Refresh());
+        if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed partial class SliceMover(
         where replica[slice] == SliceState.Missing && target != source && target.IsWritable
         select new SliceMove(replica, source, target.Donation!.Value, [slice]);
 
-    private async Task<Batch?> PrepareAsync(SliceMove move, CancellationToken stopping)
+    private async Task<MoveBatch?> PrepareAsync(SliceMove move, CancellationToken stopping)
     {
         var (replica, entry, total) = (move.Replica, move.Replica.Entry, 0L);
         var slices = move.Slices.TakeWhile((slice, i) => (total += entry.GetSliceBytes(slice)) <= BatchBytes || i == 0)
@@ -132,7 +132,7 @@ internal sealed partial class SliceMover(
             generations.MarkChanged(move.Target);
             replica.SetMoving(SliceSet.Create(slices), target);
             move.Source.Joined.UnionWith(slices.Where(move.Source.Partial.Contains));
-            return new Batch(replica, move.Source, target, replica.Moving, space);
+            return new MoveBatch(replica, move.Source, target, replica.Moving, space);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
@@ -142,16 +142,16 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>Delays further moves out of the source folder. Meanwhile, its slices can only go to peers.</summary>
-    private Batch? Postpone(SliceMove move)
+    private MoveBatch? Postpone(SliceMove move)
     {
         move.Source.RetryAtMs = clock.Now.MonotonicMs + RetryMs;
         return null;
     }
 
-    private Completed Run(Batch batch, SliceCopier copier, SliceSet servedByTarget)
+    private MoveCompleted Run(MoveBatch batch, SliceCopier copier, SliceSet servedByTarget)
     {
         var (reader, verified) = (readers(), new List<int>());
-        Completed End(int? corrupt, Exception? error) => new(batch, SliceSet.Create(verified), corrupt, error);
+        MoveCompleted End(int? corrupt, Exception? error) => new(batch, SliceSet.Create(verified), corrupt, error);
         try
         {
             foreach (var slice in batch.Slices.Slices)
@@ -178,7 +178,7 @@ internal sealed partial class SliceMover(
         store.Models.MoveSlices(source.Key, target.Key, slices);
         generations.MarkChanged(target.Donation!.Value);
         ledger.OnWriteSucceeded(target.Donation.Value);
-        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(target.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(target.SaveFolder));
         foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
         source.Duplicates = SliceSet.Create([.. source.Duplicates.Slices, .. slices.Slices]);
         source.Scan.Changes++;
@@ -190,7 +190,7 @@ internal sealed partial class SliceMover(
         LogMoved(replica.Entry.Model, slices.Count, source.SaveFolder, target.SaveFolder);
     }
 
-    private void OnFailed(Batch batch, Exception error)
+    private void OnFailed(MoveBatch batch, Exception error)
     {
         var (model, retry) = (batch.Replica.Entry.Model, TimeSpan.FromMilliseconds(RetryMs));
         LogFailed(model, batch.Source.SaveFolder, error.Message);

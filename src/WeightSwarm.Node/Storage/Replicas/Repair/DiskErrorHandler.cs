@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
-    StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace,
+    StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, UserFileSeeder inPlace,
     DonatedVolumeMonitor volumes, DonatedReplicaLoader loader, Clock clock, ILogger<DiskErrorHandler> log)
 {
     // Initial and maximum backoff after a failed write, in planning intervals.
@@ -92,7 +92,7 @@ internal sealed partial class DiskErrorHandler(
         {
             var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
             if (error.NoSpace && folder.Donation is { } full)
-                warnings.Set(new ReplicaWarnings.FullVolumeSubject(full),
+                warnings.Set(new ReplicaWarnings.FullVolumeWarningKey(full),
                     $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
                     "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
             else
@@ -112,7 +112,7 @@ internal sealed partial class DiskErrorHandler(
     private async Task BackOffAsync(ReplicaFolder folder, bool isDiskError, string detail, CancellationToken stopping)
     {
         if (folder.Donation is not { } donation) return;
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
         if (isDiskError) disks.RecordDiskError(donation, detail);
         var plan = TimeSpan.FromMilliseconds(timings.PlanMs);
         ledger.OnWriteFailed(donation, plan * InitialBackoffPlans, plan * MaxBackoffPlans);

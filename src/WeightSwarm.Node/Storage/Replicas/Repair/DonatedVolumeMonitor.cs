@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// are rolled back, and files that become readable again.
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
-    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, DonatedReplicaLoader loader, LocalModelSeeder locals,
     ILogger<DonatedVolumeMonitor> log)
 {
@@ -27,7 +27,7 @@ internal sealed partial class DonatedVolumeMonitor(
         {
             TrackAvailability(status);
             if (status.State != DonatedFolderState.Away && generations.Compare(status) is var age
-                && age != DonatedFolderAge.InStep) await ReverifyAsync(status, age, stopping);
+                && age != FolderRollbackState.InStep) await ReverifyAsync(status, age, stopping);
         }
         var changed = table
             .FindFolders((_, folder) => folder.Donation is { } id && !folder.Matches(donations.GetValueOrDefault(id)))
@@ -81,10 +81,10 @@ internal sealed partial class DonatedVolumeMonitor(
     /// missing or corrupt, and a trashed one may be the last copy. None is deleted, or advertised before it is
     /// verified.
     /// </summary>
-    private async Task ReverifyAsync(DonatedFolderStatus status, DonatedFolderAge age, CancellationToken stopping)
+    private async Task ReverifyAsync(DonatedFolderStatus status, FolderRollbackState age, CancellationToken stopping)
     {
         var (donation, recorded) = (status.Donation, locals.ListInDonation(status.Donation.Id));
-        var reason = age == DonatedFolderAge.NewerThanDatabase
+        var reason = age == FolderRollbackState.NewerThanDatabase
             ? $"the database is older than {donation.Path}, perhaps restored from a backup"
             : $"{donation.Path} is older than the database, perhaps rolled back to a snapshot";
 
@@ -101,7 +101,7 @@ internal sealed partial class DonatedVolumeMonitor(
         if (recorded.Count == 0) return;
         LogOutOfStep(reason);
         warnings.Set(
-            new ReplicaWarnings.ReverifyingSubject(donation.Path),
+            new ReplicaWarnings.ReverifyingWarningKey(donation.Path),
             $"Some copies on this node are not counted until they have been verified again: {reason}",
             "This happens in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)

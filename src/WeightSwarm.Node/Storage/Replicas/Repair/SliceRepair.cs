@@ -24,7 +24,7 @@ internal sealed partial class SliceRepair(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
     DiskHealthMonitor disks, AdjacentDamageFinder adjacent,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
-    SliceFlusher flusher, InPlaceFileServer inPlace, SharedFileDamagePropagator shared, DonatedVolumeMonitor volumes,
+    SliceFlusher flusher, UserFileSeeder inPlace, HardLinkDamagePropagator shared, DonatedVolumeMonitor volumes,
     DonatedReplicaLoader loader, ILogger<SliceRepair> log)
 {
     /// <summary>
@@ -62,7 +62,7 @@ internal sealed partial class SliceRepair(
             || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
             || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
         holdings.MarkSuspect(replica, slice, "it failed an audit");
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
         store.Scrubs.RequestReread(
             replica.GetFolder(slice).Donation, replica.Entry.ModelId,
             ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
@@ -106,8 +106,8 @@ internal sealed partial class SliceRepair(
         holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
-        if (!SharedFileDamagePropagator.IsKnown(replica, finding))
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+        if (!HardLinkDamagePropagator.IsKnown(replica, finding))
             disks.RecordFinding(replica.GetSnapshot(folder), finding, timings);
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
@@ -189,7 +189,7 @@ internal sealed partial class SliceRepair(
             var file = Path.Combine(replica.GetRoot(folder), first.Path);
             if (willFetch || folder.Partial.Contains(slice))
                 warnings.Set(
-                    new ReplicaWarnings.MissingFilesSubject(path), $"{replica.Entry.Model}: {file} is missing",
+                    new ReplicaWarnings.MissingFilesWarningKey(path), $"{replica.Entry.Model}: {file} is missing",
                     $"If the donation is on a pool of disks, mount all of them{Container.MountAdvice}. The " +
                     "file is served again when it reappears, or is fetched from a node that has it",
                     replica.Entry.ModelId, () => IsOver() || File.Exists(file));
@@ -197,7 +197,7 @@ internal sealed partial class SliceRepair(
         }
         if (willFetch) return;
         warnings.Set(
-            new ReplicaWarnings.CorruptSliceSubject(path, slice),
+            new ReplicaWarnings.CorruptSliceWarningKey(path, slice),
             $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
             replica.InPlace
                 ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +

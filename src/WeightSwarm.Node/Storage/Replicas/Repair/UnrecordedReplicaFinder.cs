@@ -24,7 +24,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Values compared between passes. Any change starts a search for unrecorded models at once.</summary>
-    private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, Timings Timings);
+    private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -61,7 +61,8 @@ internal sealed partial class UnrecordedReplicaFinder(
             (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
         return inbox.QueryAsync(
             core => new SearchTriggerState(
-                entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Timings ?? Timings.Real),
+                entries, donations, core?.View?.Models.Length ?? 0,
+                core?.Charter?.Policy.Timings ?? TimingProfile.Real),
             cancellation);
     }
 
@@ -71,7 +72,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
         var folders = known.Select(m => m.Key).ToHashSet();
         foreach (var (model, saveFolder) in ListModelFolders(Path.Combine(state.FolderPath, "in-place")))
-            if (!inPlace.Contains(model) && InPlaceSeedingFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
+            if (!inPlace.Contains(model) && SeededUserFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
             foreach (var (model, folder) in ListModelFolders(DonatedFolderStructure.GetModelsFolder(donation.Path)))
@@ -82,12 +83,13 @@ internal sealed partial class UnrecordedReplicaFinder(
     private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
     {
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
-        ImmutableArray<InPlaceFileStamp> files =
-            donation is null ? InPlaceSeedingFolder.ReadStamps(content.Manifest, key.Folder) : [];
+        ImmutableArray<UserFileFingerprint> files =
+            donation is null ? SeededUserFolder.ReadStamps(content.Manifest, key.Folder) : [];
         // The owner's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         queue.Post(
-            new ReplicaWorkQueue.Rebuild(new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
+            new ReplicaWorkQueue.RegisterReplicaRequest(
+                new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
     }
 
     private async Task<ValidatedModelMetadata?> FindContentAsync(Hash256 model, CancellationToken cancellation)

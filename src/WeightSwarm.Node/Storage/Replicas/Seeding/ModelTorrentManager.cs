@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// that time.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
-    TorrentEngineHost host, HolderConnector holders, StoredSliceTracker holdings,
+    TorrentEngineHost host, ReplicaPeerConnector holders, StoredSliceTracker holdings,
     V1TorrentSeeder v1Torrents, NodeStore store,
     ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
@@ -35,7 +35,7 @@ internal sealed partial class ModelTorrentManager(
         // A new model is loaded at once, which shows that the engine accepts it. After a change, or if files are
         // missing, the engine checks the folder.
         var startsIdle = replica.Addition == 0 && !replica.Content.Metainfo.HasHashes
-            && await Task.Run(() => ReplicaTorrents.HasAllFiles(replica), stopping);
+            && await Task.Run(() => ReplicaTorrentDescriber.HasAllFiles(replica), stopping);
         replica.Content = replica.Content.Detach(store.Content);
         if (replica.Addition == 0)
         {
@@ -46,7 +46,8 @@ internal sealed partial class ModelTorrentManager(
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            var spec = replica.CreateTorrentSpec(ReplicaTorrents.DescribeHybrid(replica, store.Content.Metainfos)) with
+            var hybrid = ReplicaTorrentDescriber.DescribeHybrid(replica, store.Content.Metainfos);
+            var spec = replica.CreateTorrentSpec(hybrid) with
             {
                 StartsIdle = startsIdle,
                 PiecePriorities = replica.GetPriorities(),

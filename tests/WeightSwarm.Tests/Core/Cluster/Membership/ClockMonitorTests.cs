@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 
 public sealed class ClockMonitorTests
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly Instant _now = new(1_000_000, 1_800_000_000_000);
 
     private readonly ClockMonitor _monitor = new();

@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 
 public sealed class LocalNodeHealthScoreTests
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly Instant _now = new(1_000_000, 1_800_000_000_000);
 
     private readonly LocalNodeHealthScore _health = new();
@@ -91,7 +91,7 @@ public sealed class LocalNodeHealthScoreTests
     private static (CoreBench Bench, SessionId Heard) CreateMonitor()
     {
         var bench = new CoreBench();
-        bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.OpenLink(2);
         bench.OpenLink(3);
@@ -108,12 +108,12 @@ public sealed class LocalNodeHealthScoreTests
         List<CoreOutput> outputs = [];
         for (var second = 0; second < seconds; second++)
         {
-            if (lagMs > 0) outputs.AddRange(bench.Handle(new CoreInput.Lagged(lagMs)));
+            if (lagMs > 0) outputs.AddRange(bench.Handle(new CoreInput.EventLoopLagged(lagMs)));
             var record = bench.NodeRecord(2, (ulong)bench.Now.MonotonicMs, CoreBench.GetPeerAddress(2));
             outputs.AddRange(bench.Frame(heard, CoreBench.Push(record)));
             outputs.AddRange(bench.Ticks(1000));
         }
-        return outputs.OfType<CoreOutput.Persist>().Count(p =>
+        return outputs.OfType<CoreOutput.SaveRecordRequest>().Count(p =>
             p.Record.Kind == RecordKind.Observation && p.Record.Author == bench.Core.Self &&
             RecordBodyCodec.ReadObservation(p.Record).Down == down);
     }

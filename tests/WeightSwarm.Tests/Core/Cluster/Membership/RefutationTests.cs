@@ -39,7 +39,7 @@ public sealed class RefutationTests
     public void Votes_ArrivingAfterTheirRefutation_DoNotCount()
     {
         var cast = _bench.Now.UnixMs;
-        _bench.Wait(Timings.Drill.ProbeMs / 2);
+        _bench.Wait(TimingProfile.Drill.ProbeMs / 2);
         Push(_bench.NodeRecord(9, 2));
         foreach (var monitor in _monitors) Push(CreateDownVote(monitor, cast + 10));
         Assert.Null(_bench.Core.GetAbsentSinceMs(_subject));
@@ -58,7 +58,7 @@ public sealed class RefutationTests
     public void Votes_TimestampedLongBeforeLastNodeRecord_Count()
     {
         var cast = _bench.Now.UnixMs;
-        _bench.Wait(Timings.Drill.ProbeMs);
+        _bench.Wait(TimingProfile.Drill.ProbeMs);
         Push(_bench.NodeRecord(9, 2));
         foreach (var monitor in _monitors) Push(CreateDownVote(monitor, cast));
         Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));

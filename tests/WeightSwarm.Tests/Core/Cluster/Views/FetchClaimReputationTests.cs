@@ -18,7 +18,7 @@ public sealed class FetchClaimReputationTests
     private const long Minute = 60_000, Hour = 60 * Minute;
 
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
     private Instant _now = Now;

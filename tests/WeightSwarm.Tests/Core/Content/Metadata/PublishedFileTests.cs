@@ -64,5 +64,5 @@ public sealed class PublishedFileTests
     [InlineData("license_plate.safetensors", false)]
     [InlineData("vendor/LICENSE", false)]
     public void IsLicence_MatchesOnlyTheModelsOwnLicence(string path, bool expected) =>
-        Assert.Equal(expected, AccompanyingFiles.IsLicence(path));
+        Assert.Equal(expected, CompanionFileFinder.IsLicence(path));
 }

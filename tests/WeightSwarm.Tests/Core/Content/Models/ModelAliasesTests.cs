@@ -77,7 +77,7 @@ public sealed class ModelAliasesTests
         ImmutableArray<string> GetNames(NodeId author)
         {
             AuthoredCatalogueEntry[] signed = [new(author, entry, new CatalogueEntryDates(1, 1, 1))];
-            var budgets = CatalogueStorageBudgetChecker.Compute(charter, signed);
+            var budgets = CuratorBudgetChecker.Compute(charter, signed);
             return EffectiveCatalogueEntry.Select(signed, founder, budgets, charter)!.Entry.Aliases.Names;
         }
 
@@ -104,8 +104,9 @@ public sealed class ModelAliasesTests
     [Fact]
     public void Selection_StandsInForAnotherCommit_UnlessThatWouldBringOtherFiles()
     {
-        var whole = _new with { Extent = CommitCoverage.Commit };
-        var part = NamedEntry.Create("org/m", $"{whole.Revision}+a", 7) with { Extent = CommitCoverage.Selection };
+        var whole = _new with { Extent = GitCommitFileCoverage.Commit };
+        var part =
+            NamedEntry.Create("org/m", $"{whole.Revision}+a", 7) with { Extent = GitCommitFileCoverage.Selection };
 
         Assert.True(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, _old]));
         Assert.True(ModelAliasRecorder.CanStandIn(whole, GetCommit(9), [part, whole]));

@@ -79,7 +79,7 @@ public sealed class SliceProgressMapTests
                 var wanted = _model.GetLeaves(slice)
                     .Where(position => pieces[_model.ByManifest.GetPieceIndex(position) - first]).ToHashSet();
                 var drawn = Enumerable.Range(0, 40 * Math.Max(1, wanted.Count))
-                    .Select(_ => StorageChallengeBlockSelector.SelectWithin(
+                    .Select(_ => ChallengeLeafSelector.SelectWithin(
                     _model.ByManifest, new Nonce(random.Next()), _model.Entry.ModelId, slice,
                     SliceProgressMap.FromPieces(pieces)));
                 Assert.Equal(wanted.Order(LeafPositionComparer.ByFile),

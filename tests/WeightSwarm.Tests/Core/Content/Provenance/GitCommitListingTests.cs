@@ -9,16 +9,16 @@ public class GitCommitListingTests
         .AddFile("onnx/model.onnx", "o", isInModel: false).AddFile("link", "onnx", "120000", isInModel: false);
 
     [Theory]
-    [InlineData("config.json", CommitPathState.Present)]
-    [InlineData("gguf/b.gguf", CommitPathState.Present)]
-    [InlineData("onnx", CommitPathState.Present)]
-    [InlineData("none.json", CommitPathState.Absent)]
-    [InlineData("gguf/c.gguf", CommitPathState.Absent)]
-    [InlineData("none/a", CommitPathState.Absent)]
-    [InlineData("config.json/a", CommitPathState.Absent)]
-    [InlineData("onnx/model.onnx", CommitPathState.Unknown)]
-    [InlineData("link/model.onnx", CommitPathState.Unknown)]
-    public void GetState_ReportsOnlyWhatTheProofShows(string path, CommitPathState state) =>
+    [InlineData("config.json", CommitPathPresence.Present)]
+    [InlineData("gguf/b.gguf", CommitPathPresence.Present)]
+    [InlineData("onnx", CommitPathPresence.Present)]
+    [InlineData("none.json", CommitPathPresence.Absent)]
+    [InlineData("gguf/c.gguf", CommitPathPresence.Absent)]
+    [InlineData("none/a", CommitPathPresence.Absent)]
+    [InlineData("config.json/a", CommitPathPresence.Absent)]
+    [InlineData("onnx/model.onnx", CommitPathPresence.Unknown)]
+    [InlineData("link/model.onnx", CommitPathPresence.Unknown)]
+    public void GetState_ReportsOnlyWhatTheProofShows(string path, CommitPathPresence state) =>
         Assert.Equal(state, List(_selection).GetState(path));
 
     [Fact]
@@ -34,7 +34,7 @@ public class GitCommitListingTests
     public void ForeignOrDamagedTrees_ProveNothing()
     {
         var listing = new GitCommitListing(new string('a', 40), [.. _selection.BuildProof().Trees, new byte[] { 1 }]);
-        Assert.Equal(CommitPathState.Unknown, listing.GetState("none.json"));
+        Assert.Equal(CommitPathPresence.Unknown, listing.GetState("none.json"));
         Assert.False(listing.IsCoveredBy([]));
     }
 

@@ -34,8 +34,8 @@ public sealed class AdmissionTests
     private Record NodeRecord(int key, ulong seq = 1, long issuedMs = 0) => TestRecords.NodeRecord(
         new SimKey(9, key), seq, issuedMs == 0 ? _bench.Now.UnixMs : issuedMs, 30_000, seq);
 
-    private static CoreOutput.Ban? FindBan(IEnumerable<CoreOutput> outputs, int peer) =>
-        outputs.OfType<CoreOutput.Ban>().SingleOrDefault(b => b.Details.Peer == Peer(peer));
+    private static CoreOutput.BanPeerRequest? FindBan(IEnumerable<CoreOutput> outputs, int peer) =>
+        outputs.OfType<CoreOutput.BanPeerRequest>().SingleOrDefault(b => b.Details.Peer == Peer(peer));
 
     [Fact]
     public void ForgedRecord_ClosesStream_AndSecondViolationBansPeer()
@@ -80,13 +80,13 @@ public sealed class AdmissionTests
     [Fact]
     public void BannedAddress_IsNotDialled()
     {
-        _bench.Handle(new CoreInput.Bootstrap([GetPeerAddress(2)]));
+        _bench.Handle(new CoreInput.BootstrapRequested([GetPeerAddress(2)]));
         var session = _bench.OpenEstablished(2, outbound: true);
         for (var i = 0; i < 2; i++)
             _bench.Handle(new CoreInput.ViolationDetected(
                 session, Peer(2), GetPeerAddress(2).Address, ProtocolViolation.Malformed, "bytes that are no frame"));
-        Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.Dial>());
-        Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.Dial>());
+        Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.DialPeerRequest>());
+        Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.DialPeerRequest>());
     }
 
     [Fact]
@@ -229,7 +229,7 @@ public sealed class AdmissionTests
     public void UnknownAuthors_AreChargedOnlyForAcceptedRecords()
     {
         var (budget, limits) =
-            (new AuthorRateLimiter(), GossipRateLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
+            (new AuthorRateLimiter(), GossipRateLimits.Create(WeightSwarm.Core.Common.Policies.TimingProfile.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

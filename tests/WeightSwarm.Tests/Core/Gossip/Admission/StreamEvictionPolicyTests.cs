@@ -69,7 +69,7 @@ public sealed class StreamEvictionPolicyTests
         var (last, outputs) = bench.Open(peer);
 
         Assert.Equal(80, bench.Core.SessionCount);
-        var closed = Assert.Single(outputs.OfType<CoreOutput.Close>());
+        var closed = Assert.Single(outputs.OfType<CoreOutput.CloseSessionRequest>());
         Assert.NotEqual(first, closed.Session);
         Assert.NotEqual(last, closed.Session);
     }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Gossip.Buckets;
 
 public sealed class OwnCatalogueShardSubscriptionsTests
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private readonly OwnCatalogueShardSubscriptions _subscriptions =
         new(TestRecords.Alice.Id, new CatalogueShardingRules(20, 16, 10), 0);
 

@@ -65,9 +65,9 @@ public sealed class ShardedCoreTests
         var outputs = Shard(session);
         Assert.Equal([AssignedBucket], _bench.Core.Buckets!);
         Assert.True(Has(kept) && !Has(dropped));
-        Assert.Equal([dropped.Id], outputs.OfType<CoreOutput.Forget>().Select(f => f.Record.Id));
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 0)));
-        var own = _bench.Ticks(500).OfType<CoreOutput.Persist>().Select(p => p.Record)
+        Assert.Equal([dropped.Id], outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record.Id));
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 0)));
+        var own = _bench.Ticks(500).OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Last(r => r.Kind == RecordKind.Node && r.Author == _bench.Core.Self);
         Assert.Equal([(uint)AssignedBucket], RecordBodyCodec.ReadNode(own).Buckets);
     }
@@ -94,7 +94,7 @@ public sealed class ShardedCoreTests
         var (session, other) = (_bench.OpenLink(2), _bench.OpenLink(3));
         Shard(session);
         var record = CreateHolding(OtherBucket, 9);
-        Assert.Empty(_bench.Frame(session, Push(record)).OfType<CoreOutput.Send>());
+        Assert.Empty(_bench.Frame(session, Push(record)).OfType<CoreOutput.SendFrameRequest>());
         Assert.False(Has(record));
         Assert.Empty(_bench.Core.Violations);
         var mine = CreateHolding(AssignedBucket, 9);
@@ -135,7 +135,8 @@ public sealed class ShardedCoreTests
     {
         var session = _bench.OpenLink(2);
         Shard(session);
-        _bench.Handle(new CoreInput.SlicesHeld(FindModelInBucket(OtherBucket), SliceSet.Create([0]), InPlace: true));
+        _bench.Handle(
+            new CoreInput.HeldSlicesReported(FindModelInBucket(OtherBucket), SliceSet.Create([0]), InPlace: true));
         _bench.Ticks(100);
         Assert.Equal(new[] { AssignedBucket, OtherBucket }.Order(), _bench.Core.Buckets!);
         var record = CreateHolding(OtherBucket, 9);
@@ -148,10 +149,10 @@ public sealed class ShardedCoreTests
     {
         var session = _bench.OpenLink(2);
         Shard(session);
-        _bench.Handle(new CoreInput.ModelsWanted([FindModelInBucket(OtherBucket)]));
+        _bench.Handle(new CoreInput.WantedModelsChanged([FindModelInBucket(OtherBucket)]));
         _bench.Ticks(100);
         Assert.Contains(OtherBucket, _bench.Core.Buckets!);
-        _bench.Handle(new CoreInput.ModelsWanted([]));
+        _bench.Handle(new CoreInput.WantedModelsChanged([]));
         for (ulong seq = 2; seq < 7; seq++)
         {
             // Renew the members' leases and keep the stream alive.
@@ -264,7 +265,7 @@ public sealed class ShardedCoreTests
         _bench.Wait(40_000);
         var outputs = _bench.Ticks(200);
         Assert.Null(_bench.Core.Buckets);
-        Assert.Equal(6, outputs.OfType<CoreOutput.Forget>().Count());
+        Assert.Equal(6, outputs.OfType<CoreOutput.DeleteRecordRequest>().Count());
         var record = CreateHolding(OtherBucket, 9);
         _bench.Frame(_bench.OpenLink(3), Push(record));
         Assert.True(Has(record));

@@ -16,7 +16,7 @@ public sealed class PossessionChallengeAnswerTests
     private V1.Answer Answer(
         PossessionChallenge challenge, V1.AnswerState state = V1.AnswerState.Held, long ticketMs = 0) =>
         PossessionChallengeAnswer.Create(TestRecords.Bob, TestRecords.Network, challenge, state,
-            [.. StorageChallengeBlockSelector.Select(
+            [.. ChallengeLeafSelector.Select(
                 _model.ByTorrent, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves)
                 .Select(_model.Prove)], ticketMs);
 
@@ -84,7 +84,7 @@ public sealed class PossessionChallengeAnswerTests
         var challenge = Challenge();
         for (var at = 0; at < 3; at++)
         {
-            var proofs = StorageChallengeBlockSelector.Select(
+            var proofs = ChallengeLeafSelector.Select(
                 _model.ByTorrent, challenge.Nonce, challenge.Model, challenge.Slice, 3)
                 .Select(_model.Prove).ToArray();
             proofs[at] = proofs[at] with { Block = new byte[proofs[at].Block.Length] };

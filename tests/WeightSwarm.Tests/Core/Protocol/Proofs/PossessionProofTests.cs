@@ -79,9 +79,9 @@ public sealed class PossessionProofTests
         var nonce = new Nonce(42);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
-            var drawn = StorageChallengeBlockSelector.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
+            var drawn = ChallengeLeafSelector.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
             Assert.Equal<MerkleLeafPosition>(
-                drawn, StorageChallengeBlockSelector.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
+                drawn, ChallengeLeafSelector.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
             Assert.Equal(Math.Min(3, _model.GetLeaves(slice).Count), drawn.Distinct().Count());
             Assert.All(drawn, position => Assert.Contains(position, _model.GetLeaves(slice)));
         }
@@ -94,7 +94,7 @@ public sealed class PossessionProofTests
         var hits = leaves.ToDictionary(l => l, _ => 0);
         const int draws = 6_000;
         for (var i = 0; i < draws; i++)
-            foreach (var position in StorageChallengeBlockSelector.Select(
+            foreach (var position in ChallengeLeafSelector.Select(
                 _model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
                 hits[position]++;
         var expected = draws / leaves.Count;
@@ -105,11 +105,11 @@ public sealed class PossessionProofTests
     public void Draw_MoreLeavesThanExist_SelectsEachOnce()
     {
         var last = _model.Entry.Slices - 1;
-        var drawn = StorageChallengeBlockSelector.Select(
-            _model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, StorageChallengeBlockSelector.MaxLeaves);
+        var drawn = ChallengeLeafSelector.Select(
+            _model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, ChallengeLeafSelector.MaxLeaves);
         Assert.Equal(_model.GetLeaves(last), drawn.Order(Comparer<MerkleLeafPosition>.Create(
             (a, b) => (a.File, a.Leaf).CompareTo((b.File, b.Leaf)))));
-        Assert.True(drawn.Length <= StorageChallengeBlockSelector.MaxLeaves);
+        Assert.True(drawn.Length <= ChallengeLeafSelector.MaxLeaves);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ namespace WeightSwarm.Tests.Core.Protocol.Records;
 
 public sealed class AuditReportCodecTests
 {
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, 40);
 
     private readonly AuditTracker _tracker = new();

@@ -74,7 +74,7 @@ public sealed class CatalogueLeaseRenewalTests
             .ToList();
         var charter = new Charter("test", [Curator(Founder, "", budget: entries[0].Entry.Bytes)], Policy.Default);
         Assert.Equal(
-            [true, false], entries.Select(CatalogueStorageBudgetChecker.Compute(charter, entries).IsWithinBudget));
+            [true, false], entries.Select(CuratorBudgetChecker.Compute(charter, entries).IsWithinBudget));
     }
 
     [Theory]

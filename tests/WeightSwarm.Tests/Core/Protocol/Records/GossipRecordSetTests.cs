@@ -125,7 +125,7 @@ public sealed class GossipRecordSetTests
     {
         Assert.Equal(
             AddRecordResult.Accepted,
-            _set.Offer(Charter(Founder, Policy.Default with { Timings = Timings.Drill }), Now));
+            _set.Offer(Charter(Founder, Policy.Default with { Timings = TimingProfile.Drill }), Now));
         Assert.Equal(AddRecordResult.Future, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_001), Now));
         Assert.Equal(AddRecordResult.Accepted, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_000), Now));
     }
@@ -194,8 +194,8 @@ public sealed class GossipRecordSetTests
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Minute);
         _set.Offer(record, Now);
-        _set.Offer(Charter(Founder, Policy.Default with { Timings = Timings.Drill }), Now);
-        var end = Minute + Timings.Drill.ClockSkewMs;
+        _set.Offer(Charter(Founder, Policy.Default with { Timings = TimingProfile.Drill }), Now);
+        var end = Minute + TimingProfile.Drill.ClockSkewMs;
         Assert.Empty(_set.Expire(Now.Plus(end - 1)));
         Assert.Equal([record.Id], _set.Expire(Now.Plus(end)).Select(r => r.Id));
     }

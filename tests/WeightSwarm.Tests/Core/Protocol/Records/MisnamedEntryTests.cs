@@ -24,7 +24,7 @@ public sealed class MisnamedEntryTests
         var entry = EntryValue(name) with { Revision = revision };
         var (record, proposal) = (Sign(entry, seq: 2), CreateSigned(
             Bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, "")));
-        _bench.Handle(new CoreInput.Publish(Sign(EntryValue("org/good"), seq: 1)));
+        _bench.Handle(new CoreInput.RecordPublishRequested(Sign(EntryValue("org/good"), seq: 1)));
         Assert.Single(_bench.Core.View!.Models);
 
         _bench.Frame(_bench.OpenLink(2), CoreBench.Push(_bench.NodeRecord(2), record, proposal));

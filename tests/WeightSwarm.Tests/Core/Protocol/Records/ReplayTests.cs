@@ -83,8 +83,8 @@ public sealed class ReplayTests
         var session = bench.OpenLink(200);
         List<CoreOutput> outputs = [];
         foreach (var batch in _history.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreBench.Push(batch)));
-        Assert.Empty(outputs.OfType<CoreOutput.Persist>());
-        Assert.Single(outputs.OfType<CoreOutput.Ban>());
+        Assert.Empty(outputs.OfType<CoreOutput.SaveRecordRequest>());
+        Assert.Single(outputs.OfType<CoreOutput.BanPeerRequest>());
         Assert.Equal(_records.Count, bench.Core.Records.Count());
     }
 

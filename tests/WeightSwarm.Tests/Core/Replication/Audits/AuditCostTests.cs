@@ -16,10 +16,10 @@ public sealed class AuditCostTests(ITestOutputHelper output)
 {
     private const int Models = 2_000, Slices = 10;
 
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly SwarmView _view = CreateView();
     private static readonly Instant _round = new(
-        SwarmFixture.NowMs, AuditWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings));
+        SwarmFixture.NowMs, AuditTimeWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings));
 
     private readonly AuditRunner _runner = new(
         SwarmFixture.Id(1), new CoreOutputCollector(), new byte[32],

@@ -17,7 +17,7 @@ public sealed class AuditFreshnessEvaluatorTests
 {
     private const int Slices = 40;
 
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, Slices);
 
     private readonly AuditTracker _tracker = new();
@@ -82,7 +82,7 @@ public sealed class AuditFreshnessEvaluatorTests
     public void Evidence_FromTheLastWindowOfARound_LastsTwoPeriods()
     {
         var (view, period) = (TwelveNodeView(), _timings.AuditMs);
-        var passedMs = AuditWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings)
+        var passedMs = AuditTimeWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings)
             - period / 3;
         var agoMs = SwarmFixture.Now.UnixMs - passedMs;
         foreach (var slice in All) Pass(Copy(2, slice), agoMs);
@@ -91,7 +91,7 @@ public sealed class AuditFreshnessEvaluatorTests
         var schedule = new AuditSchedule(view, SwarmFixture.Now);
         foreach (var copy in All.Select(slice => Copy(2, slice)))
         {
-            var auditor = schedule.GetAuditors(copy, AuditTurnPlanner.GetEpoch(copy, passedMs, _timings))[2];
+            var auditor = schedule.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, passedMs, _timings))[2];
             var freshness = new AuditFreshnessEvaluator(
                 view, new AuditTracker(), id => id == auditor ? report : null, later);
             Assert.Equal(ReplicaEvidence.Audited, freshness.GetEvidence(copy));

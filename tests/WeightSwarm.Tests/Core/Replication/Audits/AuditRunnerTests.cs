@@ -18,7 +18,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class AuditRunnerTests
 {
     private const int Peer = 2;
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
@@ -29,9 +29,9 @@ public sealed class AuditRunnerTests
 
     public AuditRunnerTests()
     {
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
-        _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "org/model")));
         _session = _bench.OpenLink(Peer);
         PushNodeRecord();
         Advance(_timings.StartupQuietMs + 2 * _timings.PlanMs);
@@ -68,7 +68,8 @@ public sealed class AuditRunnerTests
     /// <summary>
     /// Advances time while the peer answers pings, renews its lease and answers challenges as specified.
     /// </summary>
-    private List<CoreOutput> Advance(long ms, Func<CoreOutput.RequestAudit, StorageChallengeOutcome?>? answer = null)
+    private List<CoreOutput> Advance(
+        long ms, Func<CoreOutput.AuditChallengeRequest, StorageChallengeOutcome?>? answer = null)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -76,12 +77,12 @@ public sealed class AuditRunnerTests
             if (passed % 5_000 == 0) Renew();
             var outputs = _bench.Ticks(100);
             all.AddRange(outputs);
-            foreach (var ping in outputs.OfType<CoreOutput.Send>().Where(s => s.Frame.Ping is not null))
+            foreach (var ping in outputs.OfType<CoreOutput.SendFrameRequest>().Where(s => s.Frame.Ping is not null))
                 _bench.Frame(ping.Session, new V1.Frame
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var request in outputs.OfType<CoreOutput.RequestAudit>())
+            foreach (var request in outputs.OfType<CoreOutput.AuditChallengeRequest>())
                 if (answer?.Invoke(request) is { } outcome)
                     all.AddRange(
                         _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, outcome, "other bytes")));
@@ -89,8 +90,8 @@ public sealed class AuditRunnerTests
         return all;
     }
 
-    private static List<CoreOutput.RequestAudit> GetRequests(IEnumerable<CoreOutput> outputs) =>
-        [.. outputs.OfType<CoreOutput.RequestAudit>()];
+    private static List<CoreOutput.AuditChallengeRequest> GetRequests(IEnumerable<CoreOutput> outputs) =>
+        [.. outputs.OfType<CoreOutput.AuditChallengeRequest>()];
 
     [Fact]
     public void FirstHolding_IsAuditedPromptlyWithManyLeaves_ThenOncePerPeriodWithOne()
@@ -98,7 +99,7 @@ public sealed class AuditRunnerTests
         PushHolding(0);
         var first = GetRequests(Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven));
         Assert.Equal(
-            (Copy(0), StorageChallengeBlockSelector.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
+            (Copy(0), ChallengeLeafSelector.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
         var later = GetRequests(Advance(6 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.All(later, a => Assert.Equal((Copy(0), 1), (a.Copy, a.Leaves)));
         Assert.InRange(later.Count, 5, 7);
@@ -123,10 +124,11 @@ public sealed class AuditRunnerTests
             _timings.AuditMs, a => a.Copy.Slice == 1 ? StorageChallengeOutcome.Failed : StorageChallengeOutcome.Proven);
         Assert.Equal([Copy(1)], _bench.Core.Audits.Failed.Keys);
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(1)));
-        var bursts = GetRequests(outputs).Where(a => a.Leaves == StorageChallengeBlockSelector.MaxLeaves).ToList();
+        var bursts = GetRequests(outputs).Where(a => a.Leaves == ChallengeLeafSelector.MaxLeaves).ToList();
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(0)));
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(2)));
-        Assert.Contains(outputs, o => o is CoreOutput.SaveAudits { Audits.HasCredit: false } k && k.Copy == Copy(1));
+        Assert.Contains(
+            outputs, o => o is CoreOutput.SaveAuditHistoryRequest { Audits.HasCredit: false } k && k.Copy == Copy(1));
     }
 
     [Fact]
@@ -205,7 +207,7 @@ public sealed class AuditRunnerTests
         Assert.InRange(Reports(Advance(4 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven)).Count, 4, 16);
 
         static List<WeightSwarm.Core.Protocol.Records.Record> Reports(IEnumerable<CoreOutput> outputs) =>
-            [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(
+            [.. outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record).Where(
                 r => r.Kind == RecordKind.AuditReport && r.Author == TestRecords.Alice.Id)];
     }
 
@@ -241,7 +243,8 @@ public sealed class AuditRunnerTests
             Copy(1), ReplicaAuditHistory.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
         PushHolding(0);
 
-        var report = Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
+        var report =
+            Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven).OfType<CoreOutput.SaveRecordRequest>()
             .Last(output => output.Record.Kind == RecordKind.AuditReport).Record;
 
         Assert.NotEqual(0, AuditReportCodec.GetPassedMs(report, Copy(0), _timings));

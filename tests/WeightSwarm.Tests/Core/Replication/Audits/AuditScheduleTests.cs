@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 
 public sealed class AuditScheduleTests
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private static ReplicaKey Copy(int holder, int slice) =>
         new(SwarmFixture.Id(holder), SwarmFixture.Model(0, 64).ModelId, slice);

@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class AuditTrackerTests
 {
     private const long Start = 1_800_000_000_000;
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly ReplicaKey _copy = new(SwarmFixture.Id(2), SwarmFixture.Model(0, 4).ModelId, 1);
 
     private readonly AuditTracker _tracker = new();

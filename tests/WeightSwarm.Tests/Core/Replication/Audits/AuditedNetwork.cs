@@ -26,7 +26,7 @@ internal sealed class AuditedNetwork
 
     private const int Models = 190, MaxDays = 8;
 
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly Member[] _members;
     private readonly ImmutableArray<ModelReplicationSnapshot> _models;
@@ -34,7 +34,7 @@ internal sealed class AuditedNetwork
     private readonly Dictionary<ReplicaKey, long> _auditedMs = [];
     private readonly FakeTimeProvider _time = new();
     private readonly ChallengeRateLimiter _limit;
-    private readonly PriorityQueue<(Member Auditor, CoreOutput.RequestAudit Request), long> _timeouts = new();
+    private readonly PriorityQueue<(Member Auditor, CoreOutput.AuditChallengeRequest Request), long> _timeouts = new();
 
     /// <summary>The holder stores all slices, a multiple of 190. The last <paramref name="older"/> are older.</summary>
     public AuditedNetwork(int nodes, int slices, int copies = 1, int older = 0)
@@ -50,7 +50,7 @@ internal sealed class AuditedNetwork
 
     public static NodeId Holder { get; } = new SimKey(7, 0).Id;
 
-    public static long StartMs { get; } = AuditWindows.GetRoundStartMs(Holder, TestRecords.Now.UnixMs, _timings);
+    public static long StartMs { get; } = AuditTimeWindows.GetRoundStartMs(Holder, TestRecords.Now.UnixMs, _timings);
 
     public long ElapsedMs { get; private set; }
 
@@ -171,7 +171,7 @@ internal sealed class AuditedNetwork
         runner.Update(member.View, now);
         timed.Update(member.View, now);
         var outputs = member.Outbox.Drain();
-        if (outputs.OfType<CoreOutput.SaveAudits>().Any()) Saves.Add(ElapsedMs);
+        if (outputs.OfType<CoreOutput.SaveAuditHistoryRequest>().Any()) Saves.Add(ElapsedMs);
         foreach (var output in outputs) Execute(member, output);
     }
 
@@ -179,20 +179,20 @@ internal sealed class AuditedNetwork
     {
         switch (output)
         {
-            case CoreOutput.SaveAudits { Audits: { } audits } save:
+            case CoreOutput.SaveAuditHistoryRequest { Audits: { } audits } save:
                 member.Saved[save.Copy] = audits;
                 break;
-            case CoreOutput.RequestTimedHash timed:
+            case CoreOutput.TimedChallengeRequest timed:
                 if (member.Key.Id == Holder || timed.Copy.Holder == Holder) TimedHashes.Add(ElapsedMs);
                 member.Timed.OnChallengeEnded(
-                    new CoreInput.TimedEnded(timed.Copy, timed.Nonce, TimedHashOutcome.InTime));
+                    new CoreInput.TimedChallengeEnded(timed.Copy, timed.Nonce, TimedHashOutcome.InTime));
                 break;
-            case CoreOutput.RequestAudit audit when audit.Copy.Holder == Holder
+            case CoreOutput.AuditChallengeRequest audit when audit.Copy.Holder == Holder
                 && !_limit.TryTake(member.Key.Id, IsHolderOlder ? 8 : audit.Leaves):
                 Dropped++;
                 _timeouts.Enqueue((member, audit), ElapsedMs + audit.TimeoutMs);
                 break;
-            case CoreOutput.RequestAudit audit:
+            case CoreOutput.AuditChallengeRequest audit:
                 if (audit.Copy.Holder == Holder) Audits.Add(ElapsedMs);
                 _auditedMs[audit.Copy] = ElapsedMs;
                 End(member, audit, StorageChallengeOutcome.Proven);
@@ -200,7 +200,7 @@ internal sealed class AuditedNetwork
         }
     }
 
-    private void End(Member member, CoreOutput.RequestAudit audit, StorageChallengeOutcome outcome) =>
+    private void End(Member member, CoreOutput.AuditChallengeRequest audit, StorageChallengeOutcome outcome) =>
         member.Runner.OnAuditEnded(
             new CoreInput.AuditEnded(audit.Copy, audit.Nonce, outcome, ""), member.View, breakerOpen: false, Now);
 

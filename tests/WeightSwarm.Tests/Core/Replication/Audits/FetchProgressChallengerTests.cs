@@ -22,7 +22,7 @@ public sealed class FetchProgressChallengerTests
     private const long Minute = 60_000;
 
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly long _ttl = _timings.U0.ClaimTtlMs;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
@@ -168,8 +168,8 @@ public sealed class FetchProgressChallengerTests
     {
         var request = StartChallenge(0);
         _state.OnChallengeEnded(
-            new CoreInput.ProgressEnded(request.Claim, new Nonce(1), StorageChallengeOutcome.Failed, ""), _timings,
-            _now);
+            new CoreInput.FetchProgressChallengeEnded(request.Claim, new Nonce(1), StorageChallengeOutcome.Failed, ""),
+            _timings, _now);
         Assert.False(GetClaim(0).IsDisproved);
     }
 
@@ -245,7 +245,7 @@ public sealed class FetchProgressChallengerTests
         Assert.False(GetClaim(3).IsSuspect);
     }
 
-    private CoreOutput.RequestProgressProof StartChallenge(int slice)
+    private CoreOutput.FetchProgressChallengeRequest StartChallenge(int slice)
     {
         Claim(slice, 0);
         Advance(_ttl / 2);
@@ -259,14 +259,15 @@ public sealed class FetchProgressChallengerTests
     private void MarkSuspect(params int[] slices) =>
         _state.SetClaimsToCheck([.. slices.Select(slice => new FetchProgressCheck(Copy(slice), _ttl))], _now);
 
-    private List<CoreOutput.RequestProgressProof> DrainRequests()
+    private List<CoreOutput.FetchProgressChallengeRequest> DrainRequests()
     {
         _state.Update(_timings, _now);
-        return [.. _outbox.Drain().OfType<CoreOutput.RequestProgressProof>()];
+        return [.. _outbox.Drain().OfType<CoreOutput.FetchProgressChallengeRequest>()];
     }
 
-    private void EndChallenge(CoreOutput.RequestProgressProof request, StorageChallengeOutcome outcome) =>
-        _state.OnChallengeEnded(new CoreInput.ProgressEnded(request.Claim, request.Nonce, outcome, ""), _timings, _now);
+    private void EndChallenge(CoreOutput.FetchProgressChallengeRequest request, StorageChallengeOutcome outcome) =>
+        _state.OnChallengeEnded(
+            new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome, ""), _timings, _now);
 
     private void Advance(long ms) => _now = _now.Plus(ms);
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 /// <summary>Takes the routine turns of a daemon without audit windows, which are spread over each epoch.</summary>
 internal sealed class OlderAuditor
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly PriorityQueue<(ReplicaKey Copy, long Epoch), long> _turns = new();
     private readonly AuditSchedule _schedule;

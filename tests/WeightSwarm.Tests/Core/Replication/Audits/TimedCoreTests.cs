@@ -17,7 +17,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class TimedCoreTests
 {
     private const int Peer = 2;
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly SessionId _session;
@@ -34,12 +34,13 @@ public sealed class TimedCoreTests
 
     public TimedCoreTests()
     {
-        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
-        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,
-            _entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(_entry), 400L * 86_400_000)));
+        _bench.Handle(
+            new CoreInput.RecordPublishRequested(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,
+                _entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(_entry), 400L * 86_400_000)));
         _session = _bench.OpenLink(Peer);
-        _bench.Handle(new CoreInput.SlicesHeld(_entry.ModelId, SliceSet.Create([0, 1]), true));
+        _bench.Handle(new CoreInput.HeldSlicesReported(_entry.ModelId, SliceSet.Create([0, 1]), true));
     }
 
     private ReplicaKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
@@ -67,14 +68,14 @@ public sealed class TimedCoreTests
             }
             var outputs = _bench.Ticks(100);
             all.AddRange(outputs);
-            foreach (var ping in outputs.OfType<CoreOutput.Send>().Where(s => s.Frame.Ping is not null))
+            foreach (var ping in outputs.OfType<CoreOutput.SendFrameRequest>().Where(s => s.Frame.Ping is not null))
                 _bench.Frame(ping.Session, new V1.Frame
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var request in outputs.OfType<CoreOutput.RequestTimedHash>())
-                all.AddRange(_bench.Handle(new CoreInput.TimedEnded(request.Copy, request.Nonce, timed)));
-            foreach (var request in outputs.OfType<CoreOutput.RequestAudit>())
+            foreach (var request in outputs.OfType<CoreOutput.TimedChallengeRequest>())
+                all.AddRange(_bench.Handle(new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, timed)));
+            foreach (var request in outputs.OfType<CoreOutput.AuditChallengeRequest>())
                 all.AddRange(
                     _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, audit, "other bytes")));
         }
@@ -90,13 +91,13 @@ public sealed class TimedCoreTests
     {
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, StorageChallengeOutcome.Proven);
-        var requests = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
+        var requests = outputs.OfType<CoreOutput.TimedChallengeRequest>().ToList();
         var perPeriod = outcome == TimedHashOutcome.Slow ? 2 : 1;
         Assert.InRange(requests.Count, perPeriod, 2 * perPeriod);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
         Assert.DoesNotContain(
-            outputs.OfType<CoreOutput.RequestAudit>(),
-            request => request.Leaves == StorageChallengeBlockSelector.MaxLeaves);
+            outputs.OfType<CoreOutput.AuditChallengeRequest>(),
+            request => request.Leaves == ChallengeLeafSelector.MaxLeaves);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -106,10 +107,10 @@ public sealed class TimedCoreTests
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedHashOutcome.Different,
             StorageChallengeOutcome.Proven);
-        Assert.NotEmpty(outputs.OfType<CoreOutput.RequestTimedHash>());
+        Assert.NotEmpty(outputs.OfType<CoreOutput.TimedChallengeRequest>());
         Assert.InRange(
-            outputs.OfType<CoreOutput.RequestAudit>()
-                .Count(request => request.Leaves == StorageChallengeBlockSelector.MaxLeaves), 2, 4);
+            outputs.OfType<CoreOutput.AuditChallengeRequest>()
+                .Count(request => request.Leaves == ChallengeLeafSelector.MaxLeaves), 2, 4);
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.True(_bench.Core.TimedHashes.Get(Copy(0)).Different > 0);
     }

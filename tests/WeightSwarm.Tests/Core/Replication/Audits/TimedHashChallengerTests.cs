@@ -11,7 +11,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 
 public sealed class TimedHashChallengerTests
 {
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, 4);
 
     private readonly CoreOutputCollector _outbox = new();
@@ -35,12 +35,12 @@ public sealed class TimedHashChallengerTests
         for (var until = _elapsedMs + ms; _elapsedMs < until; _elapsedMs += 100)
         {
             _state.Update(view, At(_elapsedMs));
-            foreach (var request in _outbox.Drain().OfType<CoreOutput.RequestTimedHash>())
+            foreach (var request in _outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>())
             {
                 Assert.Equal(
-                    (TimedChallengeSpanSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
+                    (TimedHashRangeSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
                 requests.Add(request.Copy);
-                _state.OnChallengeEnded(new CoreInput.TimedEnded(request.Copy, request.Nonce, outcome));
+                _state.OnChallengeEnded(new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, outcome));
             }
         }
         return requests;
@@ -59,19 +59,22 @@ public sealed class TimedHashChallengerTests
     public void Update_WhileAChallengeIsOpen_SendsNoOther()
     {
         var view = ThreeNodes().SeenBy(1);
-        List<CoreOutput.RequestTimedHash> requests = [];
+        List<CoreOutput.TimedChallengeRequest> requests = [];
         for (var ms = 0L; ms < 2 * _timings.TimedChallengeMs; ms += 100)
         {
             _state.Update(view, At(ms));
-            requests.AddRange(_outbox.Drain().OfType<CoreOutput.RequestTimedHash>());
+            requests.AddRange(_outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>());
         }
         var request = Assert.Single(requests);
         Assert.False(
-            _state.OnChallengeEnded(new CoreInput.TimedEnded(request.Copy, new Nonce(1), TimedHashOutcome.Different)));
+            _state.OnChallengeEnded(
+                new CoreInput.TimedChallengeEnded(request.Copy, new Nonce(1), TimedHashOutcome.Different)));
         Assert.True(
-            _state.OnChallengeEnded(new CoreInput.TimedEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
+            _state.OnChallengeEnded(
+                new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
         Assert.False(
-            _state.OnChallengeEnded(new CoreInput.TimedEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
+            _state.OnChallengeEnded(
+                new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
         Assert.Equal(1, _state.Tracker.Get(request.Copy).Different);
     }
 
@@ -101,7 +104,7 @@ public sealed class TimedHashChallengerTests
             while (Advance(view, 100, TimedHashOutcome.Slow).Count == 0)
                 Assert.InRange(_elapsedMs, 0, 3 * _timings.TimedChallengeMs);
             Assert.Equal([Copy(2, 0)], Advance(view, 100));
-            Assert.Equal(new TimedStorageChallengeResults(period, 0, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
+            Assert.Equal(new TimedChallengeResults(period, 0, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
         }
     }
 
@@ -110,9 +113,9 @@ public sealed class TimedHashChallengerTests
     {
         var view = ThreeNodes().SeenBy(1);
         Advance(view, _timings.TimedChallengeMs, TimedHashOutcome.Slow);
-        Assert.Equal(new TimedStorageChallengeResults(0, 1, 0, 0, true), _state.Tracker.Get(Copy(2, 0)));
+        Assert.Equal(new TimedChallengeResults(0, 1, 0, 0, true), _state.Tracker.Get(Copy(2, 0)));
         Advance(view, _timings.TimedChallengeMs);
-        Assert.Equal(new TimedStorageChallengeResults(1, 1, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
+        Assert.Equal(new TimedChallengeResults(1, 1, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
         // Results are dropped once the peers no longer hold the copies.
         Advance(new SwarmFixture().WithCopies(3).Nodes(1, 3).With(_model).Holds(1, 0).SeenBy(1), _timings.PlanMs * 2);
         Assert.Empty(_state.Tracker.Copies);
@@ -128,7 +131,7 @@ public sealed class TimedHashChallengerTests
             var now = new Instant(
                 SwarmFixture.Now.MonotonicMs + _elapsedMs, SwarmFixture.Now.UnixMs + day * 86_400_000L);
             _state.Update(view, now);
-            Assert.InRange(_outbox.Drain().OfType<CoreOutput.RequestTimedHash>().Count(), 0, 1);
+            Assert.InRange(_outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>().Count(), 0, 1);
             _elapsedMs += _timings.PlanMs;
         }
     }

@@ -19,7 +19,7 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 /// </summary>
 public sealed class ReplicaDeletionManagerTests
 {
-    private static readonly Timings _timings = Timings.Drill;
+    private static readonly TimingProfile _timings = TimingProfile.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
@@ -30,7 +30,7 @@ public sealed class ReplicaDeletionManagerTests
     /// <summary>Starts with all four slices on this node and on the given peers.</summary>
     private void Start(params int[] peers)
     {
-        _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: false));
+        _bench.Handle(new CoreInput.HeldSlicesReported(Model, SliceSet.All(4), InPlace: false));
         _bench.Handle(new CoreInput.StartupLoadCompleted());
         ConnectHolders(peers);
     }
@@ -38,7 +38,7 @@ public sealed class ReplicaDeletionManagerTests
     /// <summary>Connects the given peers, each holding all four slices.</summary>
     private void ConnectHolders(params int[] peers)
     {
-        _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "org/model")));
         foreach (var peer in peers)
         {
             _peers[peer] = _bench.OpenLink(peer);
@@ -77,7 +77,7 @@ public sealed class ReplicaDeletionManagerTests
         {
             var outputs = _bench.Ticks(100);
             all.AddRange(outputs);
-            foreach (var send in outputs.OfType<CoreOutput.Send>().Where(s => s.Frame.Ping is not null))
+            foreach (var send in outputs.OfType<CoreOutput.SendFrameRequest>().Where(s => s.Frame.Ping is not null))
                 all.AddRange(_bench.Frame(send.Session, new V1.Frame
                 {
                     Pong = new V1.Pong { Nonce = send.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
@@ -87,16 +87,17 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     private void Demand(long bytes = long.MaxValue, long? deadlineUnixMs = null) =>
-        _bench.Handle(new CoreInput.ReleaseDemanded([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Drain, bytes, deadlineUnixMs,
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
     private List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, StorageChallengeOutcome outcome) =>
-        [.. outputs.OfType<CoreOutput.RequestProof>().SelectMany(request => _bench.Handle(new CoreInput.ProofEnded(
-            request.Holder, request.Model, request.Slice, request.Nonce, outcome, 0)))];
+        [.. outputs.OfType<CoreOutput.PossessionChallengeRequest>()
+            .SelectMany(request => _bench.Handle(new CoreInput.PossessionChallengeEnded(
+                request.Holder, request.Model, request.Slice, request.Nonce, outcome, 0)))];
 
     private static List<Record> GetOwnPersisted(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
-        [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record)
+        [.. outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
     /// <summary>
@@ -107,9 +108,9 @@ public sealed class ReplicaDeletionManagerTests
     {
         ConnectHolders(2);
         _bench.Handle(new CoreInput.CapacityChanged(1L << 40, 1L << 40, 1L << 40));
-        Assert.Empty(Advance(5 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>());
+        Assert.Empty(Advance(5 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetchRequest>());
         _bench.Handle(new CoreInput.StartupLoadCompleted());
-        var fetched = Advance(4 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>();
+        var fetched = Advance(4 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetchRequest>();
         Assert.Equal([0, 1, 2, 3], fetched.Select(fetch => fetch.Slice).Distinct().Order());
     }
 
@@ -120,15 +121,17 @@ public sealed class ReplicaDeletionManagerTests
         Demand();
         var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
         Assert.Equal(4, GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Count);
-        Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Count());
-        Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Select(a => a.Nonce).Distinct().Count());
+        Assert.Equal(8, outputs.OfType<CoreOutput.PossessionChallengeRequest>().Count());
+        Assert.Equal(
+            8, outputs.OfType<CoreOutput.PossessionChallengeRequest>().Select(a => a.Nonce).Distinct().Count());
 
         var after = Answer(outputs, StorageChallengeOutcome.Proven);
-        Assert.Equal([0, 1, 2, 3], after.OfType<CoreOutput.MoveToTrash>().Select(m => m.Slice).Order());
-        Assert.All(after.OfType<CoreOutput.MoveToTrash>(), m => Assert.Equal((2, false), (m.CopiesLeft, m.Unproven)));
-        foreach (var move in after.OfType<CoreOutput.MoveToTrash>())
+        Assert.Equal([0, 1, 2, 3], after.OfType<CoreOutput.TrashSliceRequest>().Select(m => m.Slice).Order());
+        Assert.All(
+            after.OfType<CoreOutput.TrashSliceRequest>(), m => Assert.Equal((2, false), (m.CopiesLeft, m.Unproven)));
+        foreach (var move in after.OfType<CoreOutput.TrashSliceRequest>())
         {
-            var lastHolding = after.Take(after.IndexOf(move)).OfType<CoreOutput.Persist>()
+            var lastHolding = after.Take(after.IndexOf(move)).OfType<CoreOutput.SaveRecordRequest>()
                 .Last(p => p.Record.Kind == RecordKind.Holding);
             var body = RecordBodyCodec.ReadHolding(lastHolding.Record);
             Assert.False(SliceSet.FromBitmap(body.Verified.Span, 4).Contains(move.Slice));
@@ -146,7 +149,7 @@ public sealed class ReplicaDeletionManagerTests
         Demand();
         var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
         var after = Answer(outputs, StorageChallengeOutcome.Failed);
-        Assert.Empty(after.OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(after.OfType<CoreOutput.TrashSliceRequest>());
         Assert.Equal(4, GetOwnPersisted(after, RecordKind.ReleaseIntent)
             .Count(r => RecordBodyCodec.ReadReleaseIntent(r).Cancelled));
         Assert.All(_bench.Core.Releases, r => Assert.Equal(ReplicaDeletionPhase.BackingOff, r.Phase));
@@ -159,8 +162,8 @@ public sealed class ReplicaDeletionManagerTests
         Start(2, 3);
         Demand();
         var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
-        foreach (var request in outputs.OfType<CoreOutput.RequestProof>())
-            Assert.Empty(_bench.Handle(new CoreInput.ProofEnded(
+        foreach (var request in outputs.OfType<CoreOutput.PossessionChallengeRequest>())
+            Assert.Empty(_bench.Handle(new CoreInput.PossessionChallengeEnded(
                 request.Holder, request.Model, request.Slice, new Nonce(request.Nonce.Value + 1),
                 StorageChallengeOutcome.Proven, 0)));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
@@ -188,7 +191,7 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Equal(2, chosen.Count);
         Advance(3_000);
         Assert.Equal(chosen, _bench.Core.Releases.Select(r => r.Slice));
-        _bench.Handle(new CoreInput.ReleaseDemanded([]));
+        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([]));
         Advance(1_500);
         Assert.Empty(_bench.Core.Releases);
     }
@@ -198,9 +201,9 @@ public sealed class ReplicaDeletionManagerTests
     {
         Start(2);
         Demand(deadlineUnixMs: _bench.Now.UnixMs + 4_000);
-        Assert.Empty(Advance(3_500).OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(Advance(3_500).OfType<CoreOutput.TrashSliceRequest>());
         var outputs = Advance(2_000);
-        Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(m => m.Unproven && m.CopiesLeft == 1));
+        Assert.Equal(4, outputs.OfType<CoreOutput.TrashSliceRequest>().Count(m => m.Unproven && m.CopiesLeft == 1));
         var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Select(RecordBodyCodec.ReadReleaseIntent)
             .ToList();
         Assert.All(intents, i => Assert.Equal((true, 1u, "drain"), (i.Unproven, i.CopiesLeft, i.Reason)));
@@ -214,7 +217,7 @@ public sealed class ReplicaDeletionManagerTests
         Demand(deadlineUnixMs: _bench.Now.UnixMs + 3_600_000);
         Advance(1_500);
         _bench.SetClock(_bench.Now.UnixMs + 10 * 3_600_000);
-        Assert.Empty(Advance(2_000).OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(Advance(2_000).OfType<CoreOutput.TrashSliceRequest>());
         Assert.NotNull(_bench.Core.ClockSuspectReason);
     }
 
@@ -235,9 +238,9 @@ public sealed class ReplicaDeletionManagerTests
     public void InPlace_OwnersFiles_AreNeverReleased()
     {
         Start(2, 3);
-        _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: true));
+        _bench.Handle(new CoreInput.HeldSlicesReported(Model, SliceSet.All(4), InPlace: true));
         Demand(deadlineUnixMs: _bench.Now.UnixMs);
-        Assert.Empty(Advance(8_000).OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(Advance(8_000).OfType<CoreOutput.TrashSliceRequest>());
     }
 
     [Fact]
@@ -248,7 +251,7 @@ public sealed class ReplicaDeletionManagerTests
         var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent)
             .Where(r => !RecordBodyCodec.ReadReleaseIntent(r).Cancelled);
         Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodyCodec.GetSlice).Distinct().Order());
-        Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(outputs.OfType<CoreOutput.TrashSliceRequest>());
         // The other holders give no proofs, so the node keeps everything.
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
@@ -258,13 +261,13 @@ public sealed class ReplicaDeletionManagerTests
     {
         Start(2, 3, 4, 5, 6, 7);
         _bench.Handle(
-            new CoreInput.OriginSeen(Model, new DownloadOriginCheckResult(DownloadOriginState.Gone, "", 1, 1)));
+            new CoreInput.UpstreamChecked(Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
         Assert.Empty(
             GetOwnPersisted(Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000), RecordKind.ReleaseIntent));
         Assert.Empty(_bench.Core.Releases);
 
         _bench.Handle(
-            new CoreInput.OriginSeen(Model, new DownloadOriginCheckResult(DownloadOriginState.There, "", 2, 2)));
+            new CoreInput.UpstreamChecked(Model, new UpstreamCheckResult(DownloadOriginState.There, "", 2, 2)));
         Advance(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
     }
@@ -277,7 +280,7 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Equal(4, _bench.Core.Releases.Length);
 
         var lowered = _bench.Core.Charter!.Policy with { Copies = 1 };
-        _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, lowered)));
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, lowered)));
         Advance(_timings.SurplusMs - 1_000);
         Assert.Empty(_bench.Core.Releases);
         Advance(4_000);
@@ -298,11 +301,11 @@ public sealed class ReplicaDeletionManagerTests
     public void Shrink_SparesAPinnedModel_UnlessADeadlineWouldDeleteAnOnlyCopy(bool hasDeadline)
     {
         var unique = PublishOtherModel().ModelId;
-        _bench.Handle(new CoreInput.SlicesHeld(unique, SliceSet.All(4), InPlace: false));
+        _bench.Handle(new CoreInput.HeldSlicesReported(unique, SliceSet.All(4), InPlace: false));
         _bench.Handle(new CoreInput.PinsChanged([Model]));
         Start(2, 3);
 
-        _bench.Handle(new CoreInput.ReleaseDemanded([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Shrink, _entry.Bytes, hasDeadline ? _bench.Now.UnixMs + 60_000 : null,
             new[] { Model, unique }.ToImmutableSortedDictionary(model => model, _ => SliceSet.All(4)))]));
         Advance(2 * _timings.PlanMs);
@@ -313,7 +316,7 @@ public sealed class ReplicaDeletionManagerTests
     private Entry PublishOtherModel()
     {
         var other = TestRecords.EntryValue("org/new") with { ModelId = Hash256.Compute("new"u8) };
-        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, other.ModelId.ToArray(), RecordBodyCodec.MapEntry(other),
             _timings.LeaseTtlMs)));
         return other;
@@ -323,7 +326,7 @@ public sealed class ReplicaDeletionManagerTests
     private Entry StartFullNetwork()
     {
         var policy = _bench.Core.Charter!.Policy with { MakesRoom = true };
-        _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
         Start(2, 3, 4);
         var added = PublishOtherModel();
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
@@ -334,14 +337,14 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     /// <summary>Advances time by four release waits, answering challenges as they are sent.</summary>
-    private List<CoreOutput> AdvanceAnswering(Func<CoreOutput.RequestProof, bool> isProven)
+    private List<CoreOutput> AdvanceAnswering(Func<CoreOutput.PossessionChallengeRequest, bool> isProven)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < 4 * _timings.ReleaseWaitMs; passed += 100)
         {
             var outputs = Advance(100);
             all.AddRange(outputs);
-            foreach (var request in outputs.OfType<CoreOutput.RequestProof>())
+            foreach (var request in outputs.OfType<CoreOutput.PossessionChallengeRequest>())
                 all.AddRange(Answer(
                     [request], isProven(request) ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld));
         }
@@ -356,13 +359,14 @@ public sealed class ReplicaDeletionManagerTests
         var outputs = AdvanceAnswering(_ => true);
         _bench.Handle(new CoreInput.CapacityChanged(_entry.Bytes, _entry.Bytes, _entry.Bytes));
 
-        Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(t => t.Reason == SliceDeletionReason.MakeRoom));
+        Assert.Equal(
+            4, outputs.OfType<CoreOutput.TrashSliceRequest>().Count(t => t.Reason == SliceDeletionReason.MakeRoom));
         Assert.All(
             GetOwnPersisted(outputs, RecordKind.ReleaseIntent),
             intent => Assert.Equal(added.ModelId.ToArray(), RecordBodyCodec.ReadReleaseIntent(intent).Beneficiary));
         Assert.Equal(
             Enumerable.Repeat(added.ModelId, 4),
-            Advance(2 * _timings.PlanMs).OfType<CoreOutput.StartFetch>().Select(fetch => fetch.Model));
+            Advance(2 * _timings.PlanMs).OfType<CoreOutput.StartFetchRequest>().Select(fetch => fetch.Model));
     }
 
     [Fact]
@@ -372,7 +376,8 @@ public sealed class ReplicaDeletionManagerTests
 
         var outputs = AdvanceAnswering(request => (request.Model, request.Slice) != (added.ModelId, 3));
 
-        Assert.Contains(outputs.OfType<CoreOutput.RequestProof>(), request => request.Model == added.ModelId);
+        Assert.Contains(
+            outputs.OfType<CoreOutput.PossessionChallengeRequest>(), request => request.Model == added.ModelId);
         Assert.Empty(GetOwnPersisted(outputs, RecordKind.ReleaseIntent));
     }
 
@@ -383,7 +388,7 @@ public sealed class ReplicaDeletionManagerTests
 
         var outputs = AdvanceAnswering(request => request.Holder != new SimKey(7, 4).Id);
 
-        Assert.Contains(outputs.OfType<CoreOutput.RequestProof>(), request => request.Model == Model);
-        Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
+        Assert.Contains(outputs.OfType<CoreOutput.PossessionChallengeRequest>(), request => request.Model == Model);
+        Assert.Empty(outputs.OfType<CoreOutput.TrashSliceRequest>());
     }
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
 public sealed class ReplicaDeletionProcedureTests
 {
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
     private static readonly Instant _start = new(1_000_000, 1_800_000_000_000);
 
     private readonly ReplicaDeletionProcedure _rule = new(SwarmFixture.Id(1), _timings, new SplitMix64(7));
@@ -19,7 +19,7 @@ public sealed class ReplicaDeletionProcedureTests
         SliceDeletionReason reason = SliceDeletionReason.Drain, long dueMs = 0) =>
         new() { Model = default, Slice = 0, Reason = reason, DueMs = dueMs };
 
-    private static ReplicaDeletionInputs Facts(int holders, params ReplicaDeletionTicket[] intents) => new()
+    private static DeletionSafetyFacts Facts(int holders, params ReplicaDeletionTicket[] intents) => new()
     {
         Target = 3,
         Holders =
@@ -32,7 +32,7 @@ public sealed class ReplicaDeletionProcedureTests
         new(_start.UnixMs + afterMs, SwarmFixture.Id(node));
 
     private ReplicaDeletionAttempt Announced(
-        ReplicaDeletionInputs facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
+        DeletionSafetyFacts facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
     {
         var (release, action) = _rule.Advance(Wanted(reason), facts, _start);
         Assert.Equal(ReplicaDeletionAction.Announce, action);
@@ -40,7 +40,7 @@ public sealed class ReplicaDeletionProcedureTests
     }
 
     private ReplicaDeletionAttempt Collecting(
-        ReplicaDeletionInputs facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
+        DeletionSafetyFacts facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
     {
         var (release, action) = _rule.Advance(Announced(facts, reason), facts, _start.Plus(_timings.ReleaseWaitMs));
         Assert.Equal(ReplicaDeletionAction.Challenge, action);
@@ -51,7 +51,7 @@ public sealed class ReplicaDeletionProcedureTests
         nodes.Aggregate(release, (r, node) =>
         ReplicaDeletionProcedure.RecordProof(r, SwarmFixture.Id(node), StorageChallengeOutcome.Proven, ticketMs: 0));
 
-    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, long afterMs = 1) =>
+    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, long afterMs = 1) =>
         _rule.Advance(release, facts, _start.Plus(_timings.ReleaseWaitMs + afterMs));
 
     [Fact]

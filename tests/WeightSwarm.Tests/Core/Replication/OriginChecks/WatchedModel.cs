@@ -19,16 +19,16 @@ internal sealed class WatchedModel
 
     private readonly GossipRecordSet _records = new(TestRecords.Network, TestRecords.Founder);
     private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
-    private readonly OriginCheckScheduler[] _schedulers;
+    private readonly UpstreamCheckScheduler[] _schedulers;
     private ulong _seq;
 
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
-            .OrderBy(key => DownloadOriginVerdict.ComputeScore(_entry.ModelId, key.Id))];
-        _schedulers = [.. Holders.Select(_ => new OriginCheckScheduler())];
+            .OrderBy(key => UpstreamStatusVerdict.ComputeScore(_entry.ModelId, key.Id))];
+        _schedulers = [.. Holders.Select(_ => new UpstreamCheckScheduler())];
         Offer(TestRecords.Charter(
-            TestRecords.Founder, new Policy(copies, Timings.Real, FailureDomainRule.Node, 1 << 30)));
+            TestRecords.Founder, new Policy(copies, TimingProfile.Real, FailureDomainRule.Node, 1 << 30)));
         Offer(TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, Id, RecordBodyCodec.MapEntry(_entry), 400 * Day));
         // Holdings bypass the record set so that they need no renewals.
@@ -61,12 +61,12 @@ internal sealed class WatchedModel
 
     private static long Day => TestRecords.Day;
 
-    public void Restart(int holder) => _schedulers[holder] = new OriginCheckScheduler();
+    public void Restart(int holder) => _schedulers[holder] = new UpstreamCheckScheduler();
 
     /// <summary>Publishes a report; fails unless it is accepted.</summary>
     public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
         TestRecords.CreateSigned(
-            author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
+            author, RecordKind.OriginReport, subject, body, TimingProfile.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
     /// <summary>Advances time and returns the sequence of verdicts.</summary>
     public List<DownloadOriginState?> Advance(long ms)
@@ -88,7 +88,7 @@ internal sealed class WatchedModel
             || scheduler.TakeNextTask(View with { Self = key.Id }, Now) is not { } task)
             return;
         if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
-        if ((task.IsCheck ? scheduler.OnChecked(task, state, "", Timings.Real, Now) : task.Own) is { } finding)
+        if ((task.IsCheck ? scheduler.OnChecked(task, state, "", TimingProfile.Real, Now) : task.Own) is { } finding)
             Report(key, Id, DownloadOriginReportCodec.Write(finding));
     }
 

@@ -17,7 +17,7 @@ internal sealed record LoopOptions
     public int Slices { get; init; } = 1;
     public long SliceBytes { get; init; } = 64 << 20;
     public int Copies { get; init; } = 3;
-    public Timings Timings { get; init; } = Timings.Drill;
+    public TimingProfile Timings { get; init; } = TimingProfile.Drill;
     public long CapacityBytes { get; init; } = 10_000_000_000;
     /// <summary>Free space of the nodes that hold everything at the start.</summary>
     public long InitialHolderCapacityBytes { get; init; } = 10_000_000_000;

@@ -21,7 +21,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
 
     /// <summary>Two copies: node 1 has a whole one, and nodes 2 and 3 share the other.</summary>
     private static SwarmFixture CreateSplit(int heldByTwo = 6) =>
-        new SwarmFixture().WithCopies(2, timings: Timings.Real).With(_model).Nodes(1, 4)
+        new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(_model).Nodes(1, 4)
             .Holds(1, Range(0, Slices)).Holds(2, Range(0, heldByTwo)).Holds(3, Range(6, Slices));
 
     private static LocalPlannerInput GetSituation(SwarmView view, long freeBytes = 100 * GiB) =>
@@ -41,7 +41,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
 
     private static List<int> FindSurplus(SwarmView view)
     {
-        var reader = new ReplicaDeletionInputsReader(view, view.Self, SwarmFixture.Now);
+        var reader = new DeletionSafetyFactsReader(view, view.Self, SwarmFixture.Now);
         return [.. GetSituation(view).Held.Values.SelectMany(held => held.Slices)
             .Where(slice => reader.IsSurplus(view.Models[0], reader.Read(_model.ModelId, slice)!))];
     }
@@ -138,7 +138,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
 
             bool Act(int node)
             {
-                var swarm = new SwarmFixture().WithCopies(Copies, timings: Timings.Real).With(_model);
+                var swarm = new SwarmFixture().WithCopies(Copies, timings: TimingProfile.Real).With(_model);
                 for (var other = 0; other < Nodes; other++)
                     swarm.Node(other, free: SizeQuantiser.Quantise((quota[other] - held[other].Count) * GiB))
                         .Holds(other, [.. held[other]]);

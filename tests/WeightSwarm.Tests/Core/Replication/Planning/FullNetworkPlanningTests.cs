@@ -17,7 +17,7 @@ public sealed class FullNetworkPlanningTests
 
     /// <summary>Node 1 is full and has the only copy.</summary>
     private static SwarmFixture CreateSwarm(int copies, long absentMs = 0) => new SwarmFixture()
-        .WithCopies(copies, timings: Timings.Real).With(_model)
+        .WithCopies(copies, timings: TimingProfile.Real).With(_model)
         .Node(1, absentMs, free: 0).Holds(1, [.. Enumerable.Range(0, _model.Slices)]);
 
     [Theory]
@@ -29,7 +29,7 @@ public sealed class FullNetworkPlanningTests
     {
         var view = CreateSwarm(2).Node(2, absentHours * Hour, SizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
 
-        Assert.Equal(neededGiB * GiB, SpaceShortfall.Compute(view, SwarmFixture.Now));
+        Assert.Equal(neededGiB * GiB, SpaceShortfallCalculator.Compute(view, SwarmFixture.Now));
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class FullNetworkPlanningTests
     public void DrainDeadline_AlsoEndangersSlicesThatAreNotBlocked()
     {
         // Slice 0 has a second copy and no taker. Node 2 is still fetching slice 1.
-        var view = new SwarmFixture().WithCopies(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
+        var view = new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))
             .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
 
         Assert.Equal(1, Assert.Single(DrainObstacle.Find(view, SwarmFixture.Now)).ReachableTarget);

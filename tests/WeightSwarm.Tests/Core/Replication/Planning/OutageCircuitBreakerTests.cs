@@ -7,9 +7,9 @@ public sealed class OutageCircuitBreakerTests
 {
     private const long Hour = 3_600_000;
 
-    private static OutageCircuitBreaker CreateSettled(int seen, Timings? timings = null)
+    private static OutageCircuitBreaker CreateSettled(int seen, TimingProfile? timings = null)
     {
-        var breaker = new OutageCircuitBreaker(timings ?? Timings.Real);
+        var breaker = new OutageCircuitBreaker(timings ?? TimingProfile.Real);
         for (var hour = 0; hour < 24; hour++) breaker.Observe(seen, 8, 8, SwarmFixture.Now.Plus(hour * Hour));
         return breaker;
     }
@@ -32,7 +32,7 @@ public sealed class OutageCircuitBreakerTests
 
     [Fact]
     public void Observe_FirstReading_IsTheAverage() =>
-        Assert.False(ObserveAt(new OutageCircuitBreaker(Timings.Real), 3).Open);
+        Assert.False(ObserveAt(new OutageCircuitBreaker(TimingProfile.Real), 3).Open);
 
     [Fact]
     public void Observe_Open_GivesTheReason() =>
@@ -53,7 +53,7 @@ public sealed class OutageCircuitBreakerTests
     [Fact]
     public void Observe_ManyShortSteps_AverageLikeOneLongStep()
     {
-        var breaker = CreateSettled(1000, Timings.Drill);
+        var breaker = CreateSettled(1000, TimingProfile.Drill);
         var at = 24 * Hour;
         for (var second = 0; second < 60; second++)
             breaker.Observe(500, 8, 8, SwarmFixture.Now.Plus(at + second * 1000));
@@ -70,7 +70,7 @@ public sealed class OutageCircuitBreakerTests
     [InlineData(0, 0, false)]
     public void Observe_FewMonitoredNodesReachable_Opens(int reached, int monitored, bool open) =>
         Assert.Equal(
-            open, new OutageCircuitBreaker(Timings.Real).Observe(50, reached, monitored, SwarmFixture.Now).Open);
+            open, new OutageCircuitBreaker(TimingProfile.Real).Observe(50, reached, monitored, SwarmFixture.Now).Open);
 
     [Fact]
     public void CountRecentlySeen_IncludesBrieflyOfflineNodes()

@@ -58,7 +58,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         Copies = 3 + need,
         MissingPercent = missing,
         DeadPercent = dead,
-        Timings = Timings.Drill with { U2 = new ReplicaFetchDelays(1_000, 10_000, 600_000) },
+        Timings = TimingProfile.Drill with { U2 = new ReplicaFetchDelays(1_000, 10_000, 600_000) },
         MaxDelayMs = 900,
         SkewMs = 5_000,
         TransferMs = 20_000,

@@ -20,9 +20,9 @@ public sealed class ReplicationPlanExpiryTests
     {
         var step = new ReplicationPlanStep(action, Hash256.Compute("model"u8), 0, urgency, 1, 1, dueInMs, "");
 
-        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real).SeenBy(9);
+        var view = new SwarmFixture().WithCopies(3, timings: TimingProfile.Real).SeenBy(9);
 
-        var next = ReplicationPlanExpiry.GetNextPassMs(view, new Plan(1, 0, [step]), SwarmFixture.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, 0, [step]), SwarmFixture.Now);
 
         Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
     }
@@ -34,11 +34,11 @@ public sealed class ReplicationPlanExpiryTests
     [InlineData(-1_000, 60_000)]
     public void NextPass_IsScheduledForWhenAnOfflineNodeStopsBeingRecent(long leftMs, long expectedMs)
     {
-        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real)
-            .Node(1, absentMs: Timings.Real.RecentMs - leftMs)
+        var view = new SwarmFixture().WithCopies(3, timings: TimingProfile.Real)
+            .Node(1, absentMs: TimingProfile.Real.RecentMs - leftMs)
             .SeenBy(9);
 
-        var next = ReplicationPlanExpiry.GetNextPassMs(view, new Plan(1, 0, []), SwarmFixture.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, 0, []), SwarmFixture.Now);
 
         Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
     }

@@ -12,12 +12,12 @@ public sealed class ReplicationPlanSummariserTests
         new(action, SwarmFixture.Model(model, 1).ModelId, slice, urgency, 100, 1, due, reason);
 
     private static IEnumerable<(int, int)> Ranges(params ReplicationPlanStep[] steps) =>
-        ReplicationPlanSummariser.Collapse(new Plan(1, 0, [.. steps])).Select(r => (r.First, r.Last));
+        ReplicationPlanSummariser.Collapse(new ReplicationPlan(1, 0, [.. steps])).Select(r => (r.First, r.Last));
 
     [Fact]
     public void Collapse_ConsecutiveSlices_AreOneRangeWhateverTheirOrder()
     {
-        var plan = new Plan(1, 0, [Step(3, due: 40), Step(1, due: 90), Step(2, due: 20)]);
+        var plan = new ReplicationPlan(1, 0, [Step(3, due: 40), Step(1, due: 90), Step(2, due: 20)]);
         var range = Assert.Single(ReplicationPlanSummariser.Collapse(plan));
         Assert.Equal((1, 3, 300L, 20L), (range.First, range.Last, range.Bytes, range.DueInMs));
     }
@@ -39,5 +39,5 @@ public sealed class ReplicationPlanSummariserTests
         Assert.Equal([(7, 7), (1, 2)], Ranges(Step(7, "a"), Step(2, "b"), Step(1, "b")));
 
     [Fact]
-    public void Collapse_NoSteps_IsEmpty() => Assert.Empty(ReplicationPlanSummariser.Collapse(Plan.Empty));
+    public void Collapse_NoSteps_IsEmpty() => Assert.Empty(ReplicationPlanSummariser.Collapse(ReplicationPlan.Empty));
 }

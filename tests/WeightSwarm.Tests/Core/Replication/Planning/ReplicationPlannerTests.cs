@@ -53,7 +53,7 @@ public sealed class ReplicationPlannerTests
     {
         var step = GetStep(OneSlice());
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
-        Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs / 5);
+        Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.U0.StepMs / 5);
     }
 
     [Fact]
@@ -266,7 +266,7 @@ public sealed class ReplicationPlannerTests
             : SwarmFixture.CreateSituation() with { InStartupQuiet = true };
         var step = GetStep(OneSlice(), own, 5_000);
         Assert.Equal(
-            (ReplicationPlanAction.Wait, reason, Timings.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
+            (ReplicationPlanAction.Wait, reason, TimingProfile.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
     }
 
     [Fact]

@@ -67,8 +67,8 @@ public sealed class ShardedPlanTests
         var all = new ReplicationPlanner()
             .Plan(CreateView(swarm, _ => [_bucket]), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps;
         var (waits, longer) = (Assert.Single(unsubscribed).DueInMs, Assert.Single(all).DueInMs);
-        Assert.InRange(waits, 0, Timings.Drill.U1.ConfirmMs + Timings.Drill.U1.StepMs);
-        Assert.True(longer > waits + Timings.Drill.U1.StepMs, $"{longer} ms with them, {waits} ms without");
+        Assert.InRange(waits, 0, TimingProfile.Drill.U1.ConfirmMs + TimingProfile.Drill.U1.StepMs);
+        Assert.True(longer > waits + TimingProfile.Drill.U1.StepMs, $"{longer} ms with them, {waits} ms without");
     }
 
     /// <summary>The forecast places copies on unsubscribed nodes only when no subscribed node is left.</summary>
@@ -105,7 +105,7 @@ public sealed class ShardedPlanTests
         {
             var own = new OwnCatalogueShardSubscriptions(
                 SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
-            own.Shard([], Timings.Real, SwarmFixture.Now);
+            own.Shard([], TimingProfile.Real, SwarmFixture.Now);
             var view = CreateView(swarm, GetBuckets) with { Self = SwarmFixture.Id(node) };
             if (UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
                 joined.Add(node);
@@ -124,7 +124,7 @@ public sealed class ShardedPlanTests
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
         var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
-        own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
+        own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
         Assert.Equal(stays, UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
     }
 
@@ -133,7 +133,7 @@ public sealed class ShardedPlanTests
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
         var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
-        own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
+        own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
         Assert.Empty(UndersubscribedShardSelector.SelectBuckets(
             CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));
     }

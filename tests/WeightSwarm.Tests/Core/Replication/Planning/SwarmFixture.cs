@@ -22,7 +22,7 @@ internal sealed class SwarmFixture
     private readonly List<(int Model, ModelSlicesOnNode Holder)> _holders = [];
     private readonly List<(int Model, SliceFetchAnnouncement Claim)> _claims = [];
     private readonly List<Entry> _entries = [];
-    private Policy _policy = new(3, Timings.Drill, FailureDomainRule.Node, 64 << 20);
+    private Policy _policy = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
 
     public static Instant Now => new(NowMs, 1_800_000_000_000);
 
@@ -54,9 +54,9 @@ internal sealed class SwarmFixture
     };
 
     public SwarmFixture WithCopies(
-        int copies, FailureDomainRule domains = FailureDomainRule.Node, Timings? timings = null)
+        int copies, FailureDomainRule domains = FailureDomainRule.Node, TimingProfile? timings = null)
     {
-        _policy = _policy with { Copies = copies, Domains = domains, Timings = timings ?? Timings.Drill };
+        _policy = _policy with { Copies = copies, Domains = domains, Timings = timings ?? TimingProfile.Drill };
         return this;
     }
 

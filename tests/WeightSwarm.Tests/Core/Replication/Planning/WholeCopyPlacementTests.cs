@@ -13,7 +13,7 @@ public sealed class WholeCopyPlacementTests
     private const int Slices = 40, Worker = 10, Viewer = 11;
     private const long GiB = 1L << 30, Minute = 60_000;
 
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     /// <summary>Nodes 1 to <paramref name="holders"/> hold the whole model.</summary>
     private static SwarmFixture CreateSwarm(int holders, int copies)

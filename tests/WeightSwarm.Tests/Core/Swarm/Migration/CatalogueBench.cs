@@ -30,7 +30,8 @@ internal sealed class CatalogueBench
         Bench.Wait(1);
         var nowMs = Bench.Now.UnixMs;
         Bench.Handle(
-            new CoreInput.Publish(TestRecords.CreateSigned(key, kind, subject, body, ttlMs, (ulong)nowMs, nowMs)));
+            new CoreInput.RecordPublishRequested(
+                TestRecords.CreateSigned(key, kind, subject, body, ttlMs, (ulong)nowMs, nowMs)));
     }
 
     public void Catalogue(SimKey key, Entry entry) =>

@@ -39,11 +39,11 @@ public sealed class NetworkChangeTests
     public void ChangeToSubnetRule_PutsOnlyLaterMembersOnProbation()
     {
         var bench = _node.Bench;
-        bench.Handle(new CoreInput.Publish(bench.NodeRecord(2, 1, CoreBench.GetPeerAddress(2))));
-        _node.Advance(2 * Timings.Drill.SettleMs);
+        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(2, 1, CoreBench.GetPeerAddress(2))));
+        _node.Advance(2 * TimingProfile.Drill.SettleMs);
         _node.ChangeCharter(
             charter => charter with { Policy = charter.Policy with { Domains = FailureDomainRule.Subnet } });
-        bench.Handle(new CoreInput.Publish(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
+        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
 
         var nodes = _node.Core.View!.Nodes;
         Assert.False(nodes[new SimKey(7, 2).Id].IsOnProbation(bench.Now));
@@ -60,14 +60,14 @@ public sealed class NetworkChangeTests
             _node.Publish(
                 bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs);
         }
-        Announce(Timings.Drill.LeaseTtlMs);
+        Announce(TimingProfile.Drill.LeaseTtlMs);
 
         Announce(GossipRecordSet.RetractionTtlMs);
         Assert.DoesNotContain(bob.Id, _node.Core.View!.Nodes.Keys);
         Assert.Empty(_node.Core.Proposals);
 
-        Announce(Timings.Drill.LeaseTtlMs);
-        _node.Advance(Timings.Drill.LeaseTtlMs / 2);
+        Announce(TimingProfile.Drill.LeaseTtlMs);
+        _node.Advance(TimingProfile.Drill.LeaseTtlMs / 2);
         Assert.Contains(bob.Id, _node.Core.View!.Nodes.Keys);
         Assert.Single(_node.Core.Proposals);
     }
@@ -79,11 +79,12 @@ public sealed class NetworkChangeTests
     {
         var (founder, now) = (new SimKey(7, 9), _node.Bench.Now);
         var network = new NetworkId(founder.Id.Hash);
-        var charter = new RecordDraft(
+        var charter = new UnsignedRecord(
             RecordKind.Charter, default, RecordBodyCodec.MapCharter("next", _node.Core.Charter!.Policy),
             GossipRecordSet.CatalogueTtlMs);
-        var records = RecordDraft.SignAll(
-            [charter, .. CatalogueMigration.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
+        var records = UnsignedRecord.SignAll(
+            [charter, .. CrossNetworkCatalogueCopier.Draft(_node.Core)], founder, network, (ulong)now.UnixMs,
+            now.UnixMs);
         var core = new SwarmCore(
             new SwarmCoreDependencies(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]),
             now);

@@ -26,7 +26,7 @@ public sealed class DashboardCredentialsTests : IDisposable
     {
         _state = StateFolder.Acquire(_folder.Root);
         _settings = new LiveSettings(
-            NodeSettings.Read(DaemonSettingInputs.Empty with { Environment = _variables.GetValueOrDefault }),
+            NodeSettings.Read(DaemonConfigSources.Empty with { Environment = _variables.GetValueOrDefault }),
             new Clock(_time), NullLogger<LiveSettings>.Instance);
         _credentials = Load();
         _sessions = new DashboardSessions(_credentials, new Clock(_time));

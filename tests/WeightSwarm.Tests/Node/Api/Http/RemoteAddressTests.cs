@@ -15,8 +15,9 @@ public sealed class RemoteAddressTests
 
     private readonly LocalNetwork _network = new(_clock, () =>
     [
-        new LocalInterface("docker0", 2, [new(IPAddress.Parse("172.17.0.1"), 16)]),
-        new LocalInterface("eth0", 3, [new(IPAddress.Parse("2001:db8::5"), 64), new(IPAddress.Parse("192.0.2.5"), 24)])
+        new LocalNetworkInterface("docker0", 2, [new(IPAddress.Parse("172.17.0.1"), 16)]),
+        new LocalNetworkInterface(
+            "eth0", 3, [new(IPAddress.Parse("2001:db8::5"), 64), new(IPAddress.Parse("192.0.2.5"), 24)])
         {
             HasGateway = true,
         },
@@ -76,12 +77,12 @@ public sealed class RemoteAddressTests
         Assert.Equal((dashboard, endpoint), (finder.FindDashboardUrl(user), finder.FindEndpointUrl(user)));
     }
 
-    private RemoteAddressFinder CreateFinder(string listen, string? url = null) => new(
+    private ExternalUrlFinder CreateFinder(string listen, string? url = null) => new(
         new DaemonOptions { StateFolder = "/", LanPort = 0, DashboardListen = new(IPAddress.Parse(listen), 0) },
         new LiveSettings(
-            NodeSettings.Read(DaemonSettingInputs.Empty with
+            NodeSettings.Read(DaemonConfigSources.Empty with
             {
                 Environment = name => name == SettingTable.DashboardUrl.Variable ? url : null,
             }), _clock, NullLogger<LiveSettings>.Instance),
-        new LocalHttpPort { Dashboard = 6894, Lan = 6893 }, _network);
+        new HttpServerPorts { Dashboard = 6894, Lan = 6893 }, _network);
 }

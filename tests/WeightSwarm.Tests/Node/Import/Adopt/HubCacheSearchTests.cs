@@ -38,7 +38,7 @@ public sealed class HubCacheSearchTests : IDisposable
     {
         ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)], "README.md", ".gitattributes");
         var model = Assert.Single(Run().Models);
-        Assert.Equal(PartialCommitRevisionNamer.GetRevision(Commit, ["w.safetensors"]), model.Revision);
+        Assert.Equal(FileSubsetRevisionNamer.GetRevision(Commit, ["w.safetensors"]), model.Revision);
         Assert.Empty(model.Missing);
     }
 
@@ -102,7 +102,7 @@ public sealed class HubCacheSearchTests : IDisposable
     public void Run_NamesWithSpacesAndNonAscii_ArePreserved()
     {
         ToolStores.Hub(_folder.Path("мои модели/hub"), "org/m", Commit, [("模型 1.safetensors", _weights)]);
-        var found = LocalModelSearch.Run([new ExternalToolModelFolder("x", _folder.Path("мои модели"))]);
+        var found = LocalModelSearch.Run([new ToolCacheFolder("x", _folder.Path("мои модели"))]);
         Assert.Equal("模型 1.safetensors", Assert.Single(found.Models).Files[0].Path);
     }
 
@@ -114,5 +114,5 @@ public sealed class HubCacheSearchTests : IDisposable
         Assert.Equal((Cache, ""), (Assert.Single(found.Stores).Store.Path, found.Stores[0].Problem));
     }
 
-    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ExternalToolModelFolder("Hugging Face", Cache)]);
+    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ToolCacheFolder("Hugging Face", Cache)]);
 }

@@ -67,7 +67,7 @@ public sealed class MovedAndForeignCacheTests : IDisposable
         Assert.Equal("org/Tiny-GGUF", Assert.Single(Search()).Name);
         Assert.Equal("org/Tiny-GGUF", Assert.Single(Search("disk")).Name);
         Assert.Equal("org/Tiny-GGUF", Assert.Single(Search("disk/models/org/Tiny-GGUF")).Name);
-        Assert.Equal(_home.Path("disk/models"), KnownModelFolders.FindActive("LM Studio", _ => null, _home.Root));
+        Assert.Equal(_home.Path("disk/models"), KnownToolCaches.FindActive("LM Studio", _ => null, _home.Root));
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class MovedAndForeignCacheTests : IDisposable
     {
         Write(".lmstudio/settings.json", text);
         Write(".lmstudio-home-pointer", text);
-        Assert.Equal(_home.Path(".lmstudio/models"), KnownModelFolders.FindActive("LM Studio", _ => null, _home.Root));
+        Assert.Equal(_home.Path(".lmstudio/models"), KnownToolCaches.FindActive("LM Studio", _ => null, _home.Root));
     }
 
     private void Write(string path, string text) => _home.Write(path, Encoding.Latin1.GetBytes(text));
@@ -89,8 +89,8 @@ public sealed class MovedAndForeignCacheTests : IDisposable
     [
         .. LocalModelSearch.Run(
         [
-            .. folders.Select(folder => new ExternalToolModelFolder("folder", _home.Path(folder))),
-            .. KnownModelFolders.List(_ => null, _home.Root)
+            .. folders.Select(folder => new ToolCacheFolder("folder", _home.Path(folder))),
+            .. KnownToolCaches.List(_ => null, _home.Root)
                 .Where(store => store.Path.StartsWith(_home.Root, StringComparison.Ordinal)),
         ]).Models,
     ];

@@ -76,7 +76,7 @@ public sealed class OtherStoresTests : IDisposable
         var weights = new GgufWriter(3, false).Start(1, 1).Text("general.license").U32(8).Text("apache-2.0")
             .Text("norm").U32(1).Size(1).U32(0).U64(0).Data(32, 4);
         _folder.Write(".lmstudio/models/org/Tiny-GGUF/tiny.gguf", weights);
-        var found = LocalModelSearch.Run([new ExternalToolModelFolder("LM Studio", _folder.Path(".lmstudio/models"))]);
+        var found = LocalModelSearch.Run([new ToolCacheFolder("LM Studio", _folder.Path(".lmstudio/models"))]);
         var model = Assert.Single(found.Models);
         Assert.Equal(("org/Tiny-GGUF", "Apache-2.0", ""), (model.Name, model.Licence, model.Problem));
     }
@@ -102,8 +102,8 @@ public sealed class OtherStoresTests : IDisposable
         _folder.Write("models/a.gguf", _weights);
         Directory.CreateSymbolicLink(_folder.Path("link"), _folder.Path("models"));
         var found = LocalModelSearch.Run(
-            [new ExternalToolModelFolder("a", _folder.Path("models")),
-                new ExternalToolModelFolder("b", _folder.Path("link"))]);
+            [new ToolCacheFolder("a", _folder.Path("models")),
+                new ToolCacheFolder("b", _folder.Path("link"))]);
         Assert.Equal((1, 1), (found.Models.Length, found.Stores.Length));
     }
 
@@ -112,7 +112,7 @@ public sealed class OtherStoresTests : IDisposable
     {
         var variables = new Dictionary<string, string>();
         string? FindActive(string tool) =>
-            KnownModelFolders.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
+            KnownToolCaches.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
         Assert.Equal(_folder.Path(".lmstudio/models"), FindActive("LM Studio"));
         Directory.CreateDirectory(_folder.Path(".cache/lm-studio/models"));
         Assert.Equal(_folder.Path(".cache/lm-studio/models"), FindActive("LM Studio"));
@@ -120,21 +120,21 @@ public sealed class OtherStoresTests : IDisposable
         Assert.Equal(_folder.Path(".cache/huggingface/hub"), FindActive("Hugging Face"));
         variables["HF_HOME"] = "/data/hf";
         Assert.Equal("/data/hf/hub", FindActive("Hugging Face"));
-        Assert.Null(KnownModelFolders.FindActive("LM Studio", _ => null, ""));
+        Assert.Null(KnownToolCaches.FindActive("LM Studio", _ => null, ""));
     }
 
     [Fact]
     public void List_IncludesConfiguredAndDefaultFolders()
     {
         var variables = new Dictionary<string, string> { ["HF_HOME"] = "/data/hf", ["OLLAMA_MODELS"] = "~/ollama/" };
-        var paths = KnownModelFolders.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path)
+        var paths = KnownToolCaches.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path)
             .ToList();
         Assert.Contains("/data/hf/hub", paths);
         Assert.Contains("/home/ann/.cache/huggingface/hub", paths);
         Assert.Contains("/home/ann/ollama", paths);
         Assert.Contains("/home/ann/.lmstudio/models", paths);
-        Assert.DoesNotContain(KnownModelFolders.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
+        Assert.DoesNotContain(KnownToolCaches.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
     }
 
-    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ExternalToolModelFolder("x", _folder.Root)]);
+    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ToolCacheFolder("x", _folder.Root)]);
 }

@@ -57,7 +57,7 @@ public sealed class PrivateWorkTests : IDisposable
 
     private void AssertReason(string expected)
     {
-        var reason = Assert.Single(LocalModelSearch.Run([new ExternalToolModelFolder("folder", _folder.Root)]).Models)
+        var reason = Assert.Single(LocalModelSearch.Run([new ToolCacheFolder("folder", _folder.Root)]).Models)
             .PrivateReason;
         Assert.Equal(expected.Length > 0, reason.Length > 0);
         Assert.Contains(expected, reason, StringComparison.Ordinal);

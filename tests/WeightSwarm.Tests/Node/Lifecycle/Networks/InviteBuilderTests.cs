@@ -19,7 +19,7 @@ public sealed class InviteBuilderTests
     [Fact]
     public void RankAddresses_PrefersDefaultRouteAndSkipsContainerBridges()
     {
-        LocalInterface[] interfaces =
+        LocalNetworkInterface[] interfaces =
         [
             Create("lo", 1, "127.0.0.1 ::1") with { IsLoopback = true }, Create("docker0", 2, "172.17.0.1"),
             Create("br-5f2a", 3, "172.18.0.1"), Create("wg0", 4, "10.8.0.2"), Create("eth1", 5, "169.254.3.4"),
@@ -30,7 +30,7 @@ public sealed class InviteBuilderTests
             AdvertisedEndpoints.RankAddresses(interfaces, usableIPv6: Parse("fd00::1 2a01::1 2a01::2")));
     }
 
-    private static LocalInterface Create(string name, int index, string addresses) =>
+    private static LocalNetworkInterface Create(string name, int index, string addresses) =>
         new(name, index, [.. Parse(addresses).Select(address => new InterfaceAddress(address, 24))]);
 
     private static List<IPAddress> Parse(string text) =>

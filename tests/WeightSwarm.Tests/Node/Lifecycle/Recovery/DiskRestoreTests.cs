@@ -105,8 +105,8 @@ public sealed class DiskRestoreTests : IDisposable
         return shell.ExitCode;
     }
 
-    private DiskModelListing ListDisk(bool verify, string disk) =>
-        Assert.Single(DiskModelListing.List([disk], verify, _ => { }, _warnings.Add, default));
+    private ModelCoverageOnDisks ListDisk(bool verify, string disk) =>
+        Assert.Single(ModelCoverageOnDisks.List([disk], verify, _ => { }, _warnings.Add, default));
 
     private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
         (await RestoreFromDisksHandler.RunAsync(

@@ -22,7 +22,7 @@ public sealed class ScrubDiagnosticsTests
     {
         var read = new SliceScrubTime(
             _key, 0, Now - verifiedDays * Day, readDays is { } days ? Now - days * Day : null);
-        var found = ScrubDiagnostics.FindOverdue([read], _ => "org/model", Timings.Real.ScrubMs, Now).ToList();
+        var found = ScrubDiagnostics.FindOverdue([read], _ => "org/model", TimingProfile.Real.ScrubMs, Now).ToList();
         Assert.Equal(isReported ? 1 : 0, found.Count);
         if (isReported)
             Assert.Contains($"org/model was last read {readDays ?? verifiedDays} days ago", found[0].Text,

@@ -49,7 +49,7 @@ public sealed class WrongClockTests
         Assert.Equal(0, _bench.Core.PeersAheadMs);
         ReceivePings(liars: 0);
         foreach (var peer in _peers) _bench.Handle(new CoreInput.SessionClosed(peer));
-        _bench.Ticks(3 * Timings.Drill.ProbeMs);
+        _bench.Ticks(3 * TimingProfile.Drill.ProbeMs);
         Assert.Equal(-3 * TestRecords.Day, _bench.Core.PeersAheadMs);
     }
 
@@ -74,7 +74,7 @@ public sealed class WrongClockTests
     {
         for (var n = 0; n < 3; n++)
         {
-            _bench.Ticks(Timings.Drill.ProbeMs);
+            _bench.Ticks(TimingProfile.Drill.ProbeMs);
             foreach (var (at, peer) in _peers.Index())
                 _bench.Frame(peer, new V1.Frame
                 {

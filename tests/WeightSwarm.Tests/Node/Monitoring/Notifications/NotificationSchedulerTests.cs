@@ -10,7 +10,7 @@ public sealed class NotificationSchedulerTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
 
-    private readonly NotificationTimings _times = NotificationTimings.FromTimings(Timings.Real);
+    private readonly NotificationTimings _times = NotificationTimings.FromTimings(TimingProfile.Real);
     private AlertTracker _tracker = new();
     private NotificationHistory _history = NotificationHistory.Empty;
     private long _nowMs = 1_800_000_000_000;

@@ -17,7 +17,7 @@ public sealed class WebhookFormatTests
     [InlineData("https://h.example:8/a@b", "https://h.example:8/a@b")]
     [InlineData("anna@example.org", "anna@example.org")]
     public void Mask_HidesOnlyThePassword(string address, string masked) =>
-        Assert.Equal(masked, UrlPasswords.Mask(address));
+        Assert.Equal(masked, UrlPasswordRedactor.Mask(address));
 
     [Theory]
     [InlineData("https://ntfy.example.org/topic", true)]

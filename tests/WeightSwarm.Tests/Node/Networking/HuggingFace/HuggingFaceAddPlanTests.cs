@@ -46,7 +46,7 @@ public class HuggingFaceAddPlanTests
         ImmutableArray<HuggingFaceFile> all = [.. paths.Select(path => new HuggingFaceFile(path, 10, "", ""))];
         return HuggingFaceAddPlan.Create(
             new HuggingFaceAddRequest("org/m", "", "", "", files, "", 0, false, ""),
-            new HuggingFaceModelReference(HuggingFaceServer.Public, "org/m", ""),
+            new HuggingFaceModelReference(HuggingFaceServerUrl.Public, "org/m", ""),
             new HuggingFaceModel("org/m", Commit, ["mit"], "", false, all));
     }
 }

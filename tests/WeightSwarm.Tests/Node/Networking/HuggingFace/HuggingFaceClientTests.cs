@@ -8,7 +8,8 @@ namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
 public sealed class HuggingFaceClientTests
 {
     private static readonly DaemonOptions _options =
-        new DaemonOptions { StateFolder = "/" }.WithCallerProxy(new ProxyVariables("proxy:1", "proxy:1", ""));
+        new DaemonOptions { StateFolder = "/" }.WithCallerProxy(
+            new ProxyEnvironmentVariables("proxy:1", "proxy:1", ""));
 
     [Theory]
     [InlineData("https://upstream.example/api/tree?cursor=2", "https://mirror.example/hf/api/tree?cursor=2")]
@@ -35,16 +36,16 @@ public sealed class HuggingFaceClientTests
     public async Task VpnPlaceholderAddress_IsAllowedOnlyForTheOwnersHub()
     {
         var address = IPAddress.Parse("198.19.0.7");
-        var router = HuggingFaceClient.CreateRouter(HuggingFaceServer.Public, _options);
+        var router = HuggingFaceClient.CreateRouter(HuggingFaceServerUrl.Public, _options);
         Assert.Equal([address], await router.ResolveAllowedAsync($"{address}", CancellationToken.None));
-        Assert.False(OriginAddressPolicy.Create(IPAddress.Any, drill: false, allowLocal: true).Allows(address));
+        Assert.False(OutboundAddressPolicy.Create(IPAddress.Any, drill: false, allowLocal: true).Allows(address));
     }
 
     [Fact]
     public void Proxy_IsNotUsedToReachADisallowedAddress()
     {
-        var router = HuggingFaceClient.CreateRouter(HuggingFaceServer.Public, _options);
-        Assert.NotNull(router.SelectProxy(HuggingFaceServer.Public.Root));
-        Assert.Throws<OriginAddressException>(() => router.SelectProxy(new Uri("https://10.0.0.1/")));
+        var router = HuggingFaceClient.CreateRouter(HuggingFaceServerUrl.Public, _options);
+        Assert.NotNull(router.SelectProxy(HuggingFaceServerUrl.Public.Root));
+        Assert.Throws<ForbiddenAddressException>(() => router.SelectProxy(new Uri("https://10.0.0.1/")));
     }
 }

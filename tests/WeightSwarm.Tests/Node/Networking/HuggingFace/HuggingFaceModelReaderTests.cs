@@ -66,10 +66,11 @@ public sealed class HuggingFaceModelReaderTests
         await using var app = builder.Build();
         app.Run(ServeAsync);
         await app.StartAsync(cancellation);
-        var hub = new HuggingFaceServer(new Uri(app.Urls.Single()));
+        var hub = new HuggingFaceServerUrl(new Uri(app.Urls.Single()));
         var target = new HuggingFaceModelReference(hub, "org/m", revision) { MayBePath = mayBePath };
         using var client = new HuggingFaceClient(
-            target, "", new DaemonOptions { StateFolder = "/" }, () => Timings.Real, new Clock(TimeProvider.System))
+            target, "", new DaemonOptions { StateFolder = "/" }, () => TimingProfile.Real,
+            new Clock(TimeProvider.System))
         {
             MaxAttempts = 1,
             WaitForRateLimit = (_, ended) =>

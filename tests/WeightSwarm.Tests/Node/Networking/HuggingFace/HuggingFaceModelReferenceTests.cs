@@ -71,7 +71,7 @@ public class HuggingFaceModelReferenceTests
     {
         var error = Assert.Throws<ControlException>(
             () => HuggingFaceModelReference.Parse("org/m", hub, "", _loopback, OwnPort));
-        Assert.Equal((ControlExit.Refused, "stays-on-loopback"), (error.Exit, error.Code));
+        Assert.Equal((CommandExitCode.Refused, "stays-on-loopback"), (error.Exit, error.Code));
         const string local = "http://127.0.0.1:81";
         Assert.Equal(local, HuggingFaceModelReference.Parse("org/m", local, "", _loopback, OwnPort).Hub.ToString());
     }

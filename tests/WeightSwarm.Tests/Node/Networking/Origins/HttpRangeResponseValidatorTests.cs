@@ -45,14 +45,14 @@ public sealed class HttpRangeResponseValidatorTests
     public void DifferentRange_IsWrongContent(long from, long to, long total)
     {
         using var part = CreatePartialResponse(from, to, total);
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
     }
 
     [Fact]
     public void MissingContentRange_IsWrongContent()
     {
         using var part = CreateResponse(HttpStatusCode.PartialContent, 100);
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class HttpRangeResponseValidatorTests
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentLength = 99;
         using var full = CreateFullResponse(FileBytes - 1);
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(part)!.Fault);
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(full)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(full)!.Fault);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentEncoding.Add("gzip");
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
         part.Content.Headers.ContentEncoding.Clear();
         part.Content.Headers.ContentEncoding.Add("identity");
         Assert.Null(Validate(part));
@@ -81,30 +81,30 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentType = MediaTypeHeaderValue.Parse("text/html; charset=utf-8");
-        Assert.Equal(DownloadOriginErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
         Assert.Null(HttpRangeResponseValidator.Validate(part, _range, "docs/index.HTML", FileBytes, default));
     }
 
     [Theory]
-    [InlineData(401, DownloadOriginErrorKind.Refused)]
-    [InlineData(403, DownloadOriginErrorKind.Refused)]
-    [InlineData(404, DownloadOriginErrorKind.Gone)]
-    [InlineData(410, DownloadOriginErrorKind.Gone)]
-    [InlineData(408, DownloadOriginErrorKind.Failing)]
-    [InlineData(416, DownloadOriginErrorKind.WrongContent)]
-    [InlineData(429, DownloadOriginErrorKind.Busy)]
-    [InlineData(500, DownloadOriginErrorKind.Failing)]
-    [InlineData(503, DownloadOriginErrorKind.Failing)]
-    [InlineData(599, DownloadOriginErrorKind.Failing)]
-    [InlineData(204, DownloadOriginErrorKind.WrongContent)]
-    [InlineData(418, DownloadOriginErrorKind.WrongContent)]
+    [InlineData(401, WebSeedErrorKind.Refused)]
+    [InlineData(403, WebSeedErrorKind.Refused)]
+    [InlineData(404, WebSeedErrorKind.Gone)]
+    [InlineData(410, WebSeedErrorKind.Gone)]
+    [InlineData(408, WebSeedErrorKind.Failing)]
+    [InlineData(416, WebSeedErrorKind.WrongContent)]
+    [InlineData(429, WebSeedErrorKind.Busy)]
+    [InlineData(500, WebSeedErrorKind.Failing)]
+    [InlineData(503, WebSeedErrorKind.Failing)]
+    [InlineData(599, WebSeedErrorKind.Failing)]
+    [InlineData(204, WebSeedErrorKind.WrongContent)]
+    [InlineData(418, WebSeedErrorKind.WrongContent)]
     public void StatusCode_MapsToFault(int status, object fault)
     {
         using var response = CreateResponse((HttpStatusCode)status, 0);
-        Assert.Equal((DownloadOriginErrorKind)fault, Validate(response)!.Fault);
+        Assert.Equal((WebSeedErrorKind)fault, Validate(response)!.Fault);
     }
 
-    private static DownloadOriginError? Validate(HttpResponseMessage response) =>
+    private static WebSeedError? Validate(HttpResponseMessage response) =>
         HttpRangeResponseValidator.Validate(response, _range, "w.bin", FileBytes, default);
 
     private static HttpResponseMessage CreatePartialResponse(long from, long to, long? total = FileBytes)

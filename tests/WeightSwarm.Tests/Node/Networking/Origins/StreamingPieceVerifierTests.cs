@@ -9,7 +9,7 @@ public sealed class StreamingPieceVerifierTests
     private static readonly TestTorrent _torrent = TestTorrent.Typical(seed: 2);
     private static readonly Metainfo _metainfo = Metainfo.Parse(_torrent.Metainfo).Metainfo!;
 
-    private static readonly MetainfoFile _file =
+    private static readonly MetainfoFileEntry _file =
         _metainfo.Files.Single(f => f.Path == "weights-1.safetensors");
 
     private static readonly byte[] _bytes = _torrent.Files[_file.Path];

@@ -16,9 +16,9 @@ public sealed class WorkPauseGateTests : IDisposable
     public void ManualPause_SurvivesRestart_AndExpires()
     {
         using (var store = NodeStore.Open(_folder.Root, _time))
-            new ManualPauseSource(store, new Clock(_time)).Set(new NodePauseRequest(Noon + 2 * Hour));
+            new ManualPauseCondition(store, new Clock(_time)).Set(new NodePauseRequest(Noon + 2 * Hour));
         using var reopened = NodeStore.Open(_folder.Root, _time);
-        var pause = new ManualPauseSource(reopened, new Clock(_time));
+        var pause = new ManualPauseCondition(reopened, new Clock(_time));
         using var gate = new WorkPauseGate([pause]);
         Assert.Equal(Noon + 2 * Hour, Assert.Single(gate.Reasons).UntilMs);
         _time.UnixMs += 2 * Hour - 1;
@@ -37,7 +37,7 @@ public sealed class WorkPauseGateTests : IDisposable
     public void ManualPause_WithoutEnd_LastsUntilResume()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
-        var pause = new ManualPauseSource(store, new Clock(_time));
+        var pause = new ManualPauseCondition(store, new Clock(_time));
         pause.Set(new NodePauseRequest(null));
         _time.UnixMs += 10_000 * Hour;
         Assert.Null(pause.Check()!.UntilMs);
@@ -51,13 +51,13 @@ public sealed class WorkPauseGateTests : IDisposable
     {
         var time = new ManualTime(Noon + 9000 * Hour);
         using var store = NodeStore.Open(_folder.Root, time);
-        new ManualPauseSource(store, new Clock(time)).Set(new NodePauseRequest(time.UnixMs + 2 * Hour));
+        new ManualPauseCondition(store, new Clock(time)).Set(new NodePauseRequest(time.UnixMs + 2 * Hour));
         time.UnixMs = Noon;
-        var pause = new ManualPauseSource(store, new Clock(time));
+        var pause = new ManualPauseCondition(store, new Clock(time));
         Assert.Equal(Noon + 2 * Hour, pause.Check()?.UntilMs);
         time.Advance(2 * Hour);
         Assert.Null(pause.Check());
-        Assert.Null(new ManualPauseSource(store, new Clock(time)).Check());
+        Assert.Null(new ManualPauseCondition(store, new Clock(time)).Check());
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class WorkPauseGateTests : IDisposable
     {
         using var store = NodeStore.Open(_folder.Root, _time);
         store.Pause.Save(new NodePauseRequest(Noon - Hour));
-        Assert.Null(new ManualPauseSource(store, new Clock(_time)).Check());
+        Assert.Null(new ManualPauseCondition(store, new Clock(_time)).Check());
         _time.UnixMs = 30_000;
-        Assert.Null(new ManualPauseSource(store, new Clock(_time)).Check());
+        Assert.Null(new ManualPauseCondition(store, new Clock(_time)).Check());
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class WorkPauseGateTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private sealed class FakeSource(string name) : IPauseSource
+    private sealed class FakeSource(string name) : IPauseCondition
     {
         public bool IsOn { get; set; }
 

@@ -24,7 +24,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
         var time = new FakeTimeProvider(Parse("2027-03-31T14:59:59"));
         time.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("east", TimeSpan.FromHours(9), "east", "east"));
         var counter = Start(time);
-        var source = new MonthlyCapPauseSource(counter);
+        var source = new MonthlyCapPauseCondition(counter);
         counter.SetCommandedCap(1_000);
         counter.Add(1_000);
         _relay.AddBytes(7);
@@ -100,7 +100,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
         foreach (var bytes in new[] { 999, 1, 749_000 }) counter.Add(bytes);
         Assert.Equal(1, signals);
         Assert.Contains(
-            "`weightswarm limits set --monthly 1.5MB`", new MonthlyCapPauseSource(counter).Check()!.Remedy,
+            "`weightswarm limits set --monthly 1.5MB`", new MonthlyCapPauseCondition(counter).Check()!.Remedy,
             StringComparison.Ordinal);
     }
 
@@ -127,7 +127,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     {
         var clock = new Clock(time ?? _time);
         var settings = new LiveSettings(
-            NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
+            NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         return new MonthlyTrafficCounter(_store, settings, relay ?? _relay, clock);
     }
 }

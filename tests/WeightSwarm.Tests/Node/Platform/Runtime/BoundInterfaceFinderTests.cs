@@ -17,7 +17,7 @@ public sealed class BoundInterfaceFinderTests
     [InlineData(24, false)]
     public void Find_ByNameOrAddress_DetectsOverlappingSubnets(int lanPrefix, bool overlaps)
     {
-        LocalInterface[] all =
+        LocalNetworkInterface[] all =
         [
             new("eth0", 2, [new(IPAddress.Parse("10.0.0.5"), lanPrefix), new(IPAddress.Parse("fe80::1%2"), 64)]),
             new("wg0", 3, [new(_vpn, 32)]),

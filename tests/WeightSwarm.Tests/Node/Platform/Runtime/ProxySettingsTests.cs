@@ -13,7 +13,7 @@ public sealed class ProxySettingsTests
     [InlineData("socks5h://[::1]", "socks5://[::1]:1080", "", "")]
     public void Parse_SeparatesCredentialsFromAddress(string text, string address, string user, string password)
     {
-        var proxy = ProxyServer.Parse(text)!;
+        var proxy = ProxyEndpoint.Parse(text)!;
         Assert.Equal((address, user, password), (proxy.ToString(), proxy.User, proxy.Password));
     }
 
@@ -46,7 +46,7 @@ public sealed class ProxySettingsTests
     [Fact]
     public void Variables_PreferLowerCase_AndFallBackToAllProxy()
     {
-        var variables = ProxyVariables.FromEnvironment(name => name switch
+        var variables = ProxyEnvironmentVariables.FromEnvironment(name => name switch
         {
             "https_proxy" => "lower",
             "HTTPS_PROXY" => "upper",
@@ -55,7 +55,7 @@ public sealed class ProxySettingsTests
             "NO_PROXY" => "direct",
             _ => null,
         });
-        Assert.Equal(new ProxyVariables("lower", "all", "direct"), variables);
+        Assert.Equal(new ProxyEnvironmentVariables("lower", "all", "direct"), variables);
     }
 
     [Fact]
@@ -82,5 +82,5 @@ public sealed class ProxySettingsTests
         Assert.DoesNotContain("secret", settings.ToString(), StringComparison.Ordinal);
     }
 
-    private static ProxyVariables Create(string proxy, string noProxy = "") => new(proxy, proxy, noProxy);
+    private static ProxyEnvironmentVariables Create(string proxy, string noProxy = "") => new(proxy, proxy, noProxy);
 }

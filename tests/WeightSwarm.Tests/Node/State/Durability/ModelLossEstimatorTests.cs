@@ -11,7 +11,7 @@ public sealed class ModelLossEstimatorTests
 
     private static double ComputeLoss(SwarmFixture swarm)
     {
-        var view = swarm.WithCopies(3, timings: Timings.Real).SeenBy(1);
+        var view = swarm.WithCopies(3, timings: TimingProfile.Real).SeenBy(1);
         return new ModelLossEstimator(view, SwarmFixture.Now, Lifetime).Compute(view.Models[0]);
     }
 

@@ -18,7 +18,7 @@ public sealed class NodeSettingsTests : IDisposable
     [Fact]
     public void UnsetSettings_HaveDefaults()
     {
-        var settings = NodeSettings.Read(DaemonSettingInputs.Empty);
+        var settings = NodeSettings.Read(DaemonConfigSources.Empty);
         Assert.Empty(settings.Faults);
         Assert.Equal(6890, settings.Get<int>(SettingTable.GossipPort));
         Assert.Empty(settings.GetAll<string>(SettingTable.DhtNodes));
@@ -52,7 +52,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("loud", LogLevel.Information)]
     public void LogLevel_FromEnvironment_IsParsedLeniently(string text, LogLevel level)
     {
-        var settings = NodeSettings.Read(DaemonSettingInputs.Empty with { Environment = _ => text });
+        var settings = NodeSettings.Read(DaemonConfigSources.Empty with { Environment = _ => text });
         Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
         Assert.DoesNotContain(settings.Faults, fault => fault.Setting == SettingTable.LogLevel.Name);
     }
@@ -186,7 +186,7 @@ public sealed class NodeSettingsTests : IDisposable
         string? explicitPath, string variable, string state, string file, bool isExplicit)
     {
         var variables = new Dictionary<string, string> { ["HOME"] = "/home/ann", ["WEIGHTSWARM_CONFIG"] = variable };
-        var input = DaemonSettingInputs.Resolve(explicitPath, state, variables.GetValueOrDefault);
+        var input = DaemonConfigSources.Resolve(explicitPath, state, variables.GetValueOrDefault);
         Assert.Equal((file, isExplicit), (input.File, input.IsExplicit));
     }
 
@@ -202,7 +202,7 @@ public sealed class NodeSettingsTests : IDisposable
         }
         Assert.Equal(SettingTable.All.Length, SettingTable.All.Select(setting => setting.Name).Distinct().Count());
         Assert.Equal(
-            IPAddress.IPv6Any, NodeSettings.Read(DaemonSettingInputs.Empty).Get<IPAddress>(SettingTable.Listen));
+            IPAddress.IPv6Any, NodeSettings.Read(DaemonConfigSources.Empty).Get<IPAddress>(SettingTable.Listen));
     }
 
     private static (string Text, string Place) GetValueAndSource(NodeSettings settings, Setting setting) =>
@@ -217,7 +217,7 @@ public sealed class NodeSettingsTests : IDisposable
         return settings;
     }
 
-    private DaemonSettingInputs CreateInput(
+    private DaemonConfigSources CreateInput(
         Dictionary<string, string> variables, params (string Name, string Text)[] flags) =>
         new(
         Path, true, variables.GetValueOrDefault,

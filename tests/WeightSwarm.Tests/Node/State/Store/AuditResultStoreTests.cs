@@ -36,11 +36,11 @@ public sealed class AuditResultStoreTests : IDisposable
         using (var store = Open())
             store.Audits.Save(
             [
-                new CoreOutput.SaveAudits(CreateCopyKey(1), ReplicaAuditHistory.None),
-                new CoreOutput.SaveAudits(CreateCopyKey(0), audits),
-                new CoreOutput.SaveAudits(CreateCopyKey(2), audits),
+                new CoreOutput.SaveAuditHistoryRequest(CreateCopyKey(1), ReplicaAuditHistory.None),
+                new CoreOutput.SaveAuditHistoryRequest(CreateCopyKey(0), audits),
+                new CoreOutput.SaveAuditHistoryRequest(CreateCopyKey(2), audits),
             ]);
-        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAudits(CreateCopyKey(2), null)]);
+        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAuditHistoryRequest(CreateCopyKey(2), null)]);
         using (var store = Open())
             Assert.Equal(
                 [KeyValuePair.Create(CreateCopyKey(0), audits),

@@ -18,7 +18,7 @@ public sealed class LocalModelFolderStoreTests : IDisposable
     [Fact]
     public void List_ModelsInADonationAndInPlace_ComeBackAfterReopening()
     {
-        var stamp = new InPlaceFileStamp("a/b.safetensors", 1L << 40, 1_700_000_000_123_456_789, ulong.MaxValue);
+        var stamp = new UserFileFingerprint("a/b.safetensors", 1L << 40, 1_700_000_000_123_456_789, ulong.MaxValue);
         using (var store = StoreFiles.Open(_folder))
         {
             store.Donations.Save(_donation);
@@ -77,9 +77,9 @@ public sealed class LocalModelFolderStoreTests : IDisposable
     public void Add_ExistingModel_KeepsSlicesAndReplacesStamps()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Models.Add(_inPlace, null, [new InPlaceFileStamp("old", 1, 1, 1)]);
+        store.Models.Add(_inPlace, null, [new UserFileFingerprint("old", 1, 1, 1)]);
         store.Models.MarkSliceVerified(_inPlace, 4);
-        store.Models.Add(_inPlace, null, [new InPlaceFileStamp("new", 2, 2, 2)]);
+        store.Models.Add(_inPlace, null, [new UserFileFingerprint("new", 2, 2, 2)]);
         var model = Assert.Single(store.Models.List());
         Assert.Equal(SliceSet.Create([4]), model.Verified);
         Assert.Equal(["new"], model.Files.Select(f => f.Path));
@@ -91,7 +91,7 @@ public sealed class LocalModelFolderStoreTests : IDisposable
     public void Remove_DeletesOnlyThatModelsData()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Models.Add(_inDonation, null, [new InPlaceFileStamp("f", 1, 1, 1)]);
+        store.Models.Add(_inDonation, null, [new UserFileFingerprint("f", 1, 1, 1)]);
         store.Models.Add(_inPlace, null, []);
         store.Models.MarkSliceVerified(_inDonation, 0);
         store.Models.Remove(_inDonation);

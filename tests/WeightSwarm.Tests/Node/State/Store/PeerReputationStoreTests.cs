@@ -100,7 +100,7 @@ public sealed class PeerReputationStoreTests : IDisposable
             Scores = [(_nodeB, -25)],
         };
         var outputs = bench.Handle(new CoreInput.PeersRestored(saved));
-        Assert.Equal(_nodeA, Assert.Single(outputs.OfType<CoreOutput.Ban>()).Details.Peer);
+        Assert.Equal(_nodeA, Assert.Single(outputs.OfType<CoreOutput.BanPeerRequest>()).Details.Peer);
         Assert.Equal(_nodeA, Assert.Single(bench.Core.Bans).Peer);
         Assert.Equal(-25, bench.Core.GetPeerScore(_nodeB));
         Assert.Equal([(_nodeB, -25)], bench.Core.BadScores);

@@ -32,7 +32,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     {
         Assert.Null(AdvanceAndApply(0));
         Assert.Null(AdvanceAndApply(59 * Minute));
-        Assert.Null(_policy.Apply(_donation, null, Timings.Real));
+        Assert.Null(_policy.Apply(_donation, null, TimingProfile.Real));
         Assert.Null(AdvanceAndApply(59 * Minute));
     }
 
@@ -42,7 +42,7 @@ public sealed class LowSpacePolicyTests : IDisposable
         Assert.Null(AdvanceAndApply(0));
         Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(Hour)!.DeadlineUnixMs);
         Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(3 * Day)!.DeadlineUnixMs);
-        Assert.Null(_policy.Apply(_donation, null, Timings.Real));
+        Assert.Null(_policy.Apply(_donation, null, TimingProfile.Real));
         Assert.Null(AdvanceAndApply(0));
     }
 
@@ -60,7 +60,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     public void OtherReleaseReasons_AreNotDelayed()
     {
         var drain = CreateDemand(SliceDeletionReason.Drain);
-        Assert.Same(drain, _policy.Apply(_donation, drain, Timings.Real));
+        Assert.Same(drain, _policy.Apply(_donation, drain, TimingProfile.Real));
     }
 
     public void Dispose()
@@ -72,7 +72,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     private FreeUpSpaceRequest? AdvanceAndApply(long ms)
     {
         _time.Advance(TimeSpan.FromMilliseconds(ms));
-        return _policy.Apply(_donation, CreateDemand(SliceDeletionReason.LowSpace), Timings.Real);
+        return _policy.Apply(_donation, CreateDemand(SliceDeletionReason.LowSpace), TimingProfile.Real);
     }
 
     private static FreeUpSpaceRequest CreateDemand(SliceDeletionReason reason) =>

@@ -222,7 +222,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         ScrubbedModel.Write(old);
         await _rig.AddAsync(old);
         Directory.Move(old, moved);
-        _rig.Queue.Post(new ReplicaWorkQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
+        _rig.Queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
         var warnings = _rig.Get<ReplicaWarnings>();
         await _rig.WaitUntilAsync(() => warnings.All.Count == 1, "a warning about the old location");
         await _rig.AddAsync(moved);
@@ -286,7 +286,7 @@ public sealed class ReplicaSpaceTests : IAsyncDisposable
         await rig.WaitUntilAsync(() => GetStatus().ReservedBytes > 0, "a reservation for the slice");
         File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[LeftoverBytes]);
         rig.Queue.Stop(rig.Content.Entry.ModelId, 0);
-        rig.Queue.Post(new ReplicaWorkQueue.Refresh());
+        rig.Queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
         await rig.WaitUntilAsync(() => GetStatus().ReservedBytes == 0, "the reservation to be released");
         Assert.InRange(GetStatus().UsedBytes - before.UsedBytes, LeftoverBytes, 2 * LeftoverBytes);
     }

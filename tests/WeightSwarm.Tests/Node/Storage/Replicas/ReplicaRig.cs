@@ -52,7 +52,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback, TorrentPort = 0 };
         _services = new ServiceCollection().AddLogging()
             .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
-            .AddPlatform(options).AddState(NodeSettings.Read(DaemonSettingInputs.Empty)).AddNetworking(options)
+            .AddPlatform(options).AddState(NodeSettings.Read(DaemonConfigSources.Empty)).AddNetworking(options)
             .AddStorage()
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
@@ -179,7 +179,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public async Task AddAsync(string folder)
     {
         await StartAsync();
-        await Queue.AdoptAsync(Content, folder, InPlaceSeedingFolder.ReadStamps(Content.Manifest, folder));
+        await Queue.AdoptAsync(Content, folder, SeededUserFolder.ReadStamps(Content.Manifest, folder));
     }
 
     /// <summary>Connects the engine to a seeder that has the complete model.</summary>
@@ -194,7 +194,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
     public void Release(int slice, SliceDeletionReason reason = SliceDeletionReason.Trim) => Queue.MoveToTrash(
-        new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
+        new CoreOutput.TrashSliceRequest(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
     /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
     public (bool Held, bool Trash) GetSliceState(int slice) =>
@@ -212,7 +212,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         () =>
         {
             ((JumpingTime)Get<TimeProvider>()).Advance(1_000);
-            Queue.Post(new ReplicaWorkQueue.Refresh());
+            Queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
             return condition();
         },
         what);
@@ -221,7 +221,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Task TickAsync(long afterMs = 1_000)
     {
         ((JumpingTime)Get<TimeProvider>()).Advance(afterMs);
-        Queue.Post(new ReplicaWorkQueue.Refresh());
+        Queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
         return Queue.ReconcileAsync();
     }
 
@@ -282,8 +282,8 @@ internal sealed class ReplicaRig : IAsyncDisposable
         CoreInput.SliceLost i => $"core: lost {i.Slice}",
         CoreInput.ModelDropped => "core: dropped",
         CoreInput.FetchFailed i => $"core: failed {i.Slice}",
-        CoreInput.SlicesHeld i => $"core: held [{string.Join(' ', i.Slices.Slices)}]",
-        CoreInput.TrashHeld i => $"core: trash [{string.Join(' ', i.Slices.Slices)}]",
+        CoreInput.HeldSlicesReported i => $"core: held [{string.Join(' ', i.Slices.Slices)}]",
+        CoreInput.TrashedSlicesChanged i => $"core: trash [{string.Join(' ', i.Slices.Slices)}]",
         _ => null,
     };
 

@@ -111,7 +111,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         await _rig.HoldAsync(0);
         ScrubbedModel.Write(TargetRoot);
         var local = new LocalModelFolder(_target, _second.Id, SliceSet.Empty, []);
-        _rig.Queue.Post(new ReplicaWorkQueue.Rebuild(local, _rig.Content.Entry));
+        _rig.Queue.Post(new ReplicaWorkQueue.RegisterReplicaRequest(local, _rig.Content.Entry));
         await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "the second slice");
         Assert.Equal([1], _rig.Store.Models.Find(_target)!.Verified.Slices);
         Assert.False(File.Exists(_rig.GetFilePath("b")));

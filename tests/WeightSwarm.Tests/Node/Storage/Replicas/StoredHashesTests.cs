@@ -82,7 +82,7 @@ public sealed class StoredHashesTests : IAsyncDisposable
     public void CachedInfoHashes_AreUsedInsteadOfHashing()
     {
         var (hash, other) = (_rig.Content.Entry.MetainfoHash, Metainfo.Parse(CreateHybrid(pieces: 2)).Metainfo!);
-        InfoHashFile.TryWrite(_rig.Store.Content.GetInfoHashPath(hash), hash, other);
+        InfoHashCacheFile.TryWrite(_rig.Store.Content.GetInfoHashPath(hash), hash, other);
 
         AssertSameInfoHashes(other, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
     }
@@ -95,7 +95,7 @@ public sealed class StoredHashesTests : IAsyncDisposable
         var (cache, path) = (_rig.Store.Content.Metainfos, _rig.Store.Content.GetInfoHashPath(hash));
         cache.Detach(full, hash);
         var intact = File.ReadAllBytes(path);
-        InfoHashFile.TryWrite(path, _rig.Content.Entry.MetainfoHash, _rig.Content.Metainfo);
+        InfoHashCacheFile.TryWrite(path, _rig.Content.Entry.MetainfoHash, _rig.Content.Metainfo);
         byte[] foreign = File.ReadAllBytes(path), flipped = [.. intact];
         flipped[40] ^= 1;
 
@@ -121,10 +121,10 @@ public sealed class StoredHashesTests : IAsyncDisposable
     public async Task HasAllFiles_NeedsOnlyTheBytesOfHeldSlices()
     {
         await _rig.HoldAsync(0);
-        Assert.True(ReplicaTorrents.HasAllFiles(_rig.Loaded));
+        Assert.True(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
 
         await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.SetLength(4 * 32768 - 1);
 
-        Assert.False(ReplicaTorrents.HasAllFiles(_rig.Loaded));
+        Assert.False(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
     }
 }

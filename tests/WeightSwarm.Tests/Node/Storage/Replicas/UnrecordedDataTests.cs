@@ -89,10 +89,10 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
             AdditionId = _rig.Loaded.Addition,
             Errno = 24,
         };
-        _rig.Queue.Post(new ReplicaWorkQueue.EngineEvent(error));
+        _rig.Queue.Post(new ReplicaWorkQueue.TorrentEventReceived(error));
         await _rig.Queue.ReconcileAsync();
         Assert.True(_rig.Loaded.Stopped);
-        Assert.IsType<ReplicaWarnings.OpenFilesSubject>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
+        Assert.IsType<ReplicaWarnings.OpenFileLimitWarningKey>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
         await _rig.TickAsync(afterMs: 180_000);
         Assert.Equal((false, 2), (_rig.Loaded.Stopped, _rig.Loaded.Held.Count));
         await _rig.TickUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count == 0, "the warning to end");
@@ -108,7 +108,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
             Errno = 2,
         };
 
-        _rig.Queue.Post(new ReplicaWorkQueue.EngineEvent(error));
+        _rig.Queue.Post(new ReplicaWorkQueue.TorrentEventReceived(error));
         await _rig.Queue.ReconcileAsync();
 
         Assert.Equal(SliceState.Suspect, _rig.Loaded[0]);
@@ -131,7 +131,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         _rig.Release(0);
         await _rig.TickAsync();
-        await _rig.TickAsync(afterMs: 2 * Timings.Real.TrashMs);
+        await _rig.TickAsync(afterMs: 2 * TimingProfile.Real.TrashMs);
         await _rig.TickAsync();
         _rig.AssertIntact();
     }

@@ -144,7 +144,8 @@ public sealed class DiskHealthMonitorTests : IDisposable
     public void InPlaceFault_IsRecorded_AndNothingIsDrained()
     {
         var inPlace = ScrubbedModel.CreateHeld(_other.At("owner"));
-        Assert.False(_monitor.RecordFinding(inPlace, CreateFinding(true, PieceFault.Unreadable, 0), Timings.Real));
+        Assert.False(
+            _monitor.RecordFinding(inPlace, CreateFinding(true, PieceFault.Unreadable, 0), TimingProfile.Real));
         Assert.Equal(_other.At("owner"), Assert.Single(_store.Scrubs.GetFaultsSince(0)).Folder);
         Assert.Equal("present present present", FormatStates(_ledger));
     }
@@ -179,7 +180,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
     private bool RecordBadPieces(bool isComplete, PieceFault fault, params int[] pieces)
     {
         _ledger.GetStatus();
-        return _monitor.RecordFinding(_model, CreateFinding(isComplete, fault, pieces), Timings.Real);
+        return _monitor.RecordFinding(_model, CreateFinding(isComplete, fault, pieces), TimingProfile.Real);
     }
 
     private SliceVerificationResult CreateFinding(bool isComplete, PieceFault fault, params int[] pieces) =>

@@ -31,7 +31,7 @@ public sealed class ScrubLoopTests : IDisposable
     private readonly FakeLoad _load = new();
     private readonly List<(string Path, long Offset, long AtMs)> _reads = [];
     private readonly FaultyReader _reader = new(new UncachedDiskReader());
-    private Timings _timings = Timings.Real with { PlanMs = 6 * Hour };
+    private TimingProfile _timings = TimingProfile.Real with { PlanMs = 6 * Hour };
     private NodeStore _store;
     private DonationLedger _ledger;
 
@@ -78,7 +78,7 @@ public sealed class ScrubLoopTests : IDisposable
     [Fact]
     public async Task RoutineReads_StartWithTheNodesRound()
     {
-        _timings = Timings.Real with { PlanMs = Hour };
+        _timings = TimingProfile.Real with { PlanMs = Hour };
         for (var n = 0; n < 12; n++) AddHeldModel($"m{n}");
         await RunAsync(31 * Day);
         Assert.True(_reads.Count >= 12 * ScrubbedModel.Pieces, $"{_reads.Count} reads");
@@ -129,7 +129,7 @@ public sealed class ScrubLoopTests : IDisposable
     public async Task ManyFiles_AreSampled_AndAllCheckedOnceADayOrWhenReloaded(bool reloads)
     {
         StartWithManyFiles();
-        _timings = Timings.Real with { PlanMs = Hour };
+        _timings = TimingProfile.Real with { PlanMs = Hour };
         var surveys = 0;
         _holder.OnList = () =>
         {
@@ -192,7 +192,7 @@ public sealed class ScrubLoopTests : IDisposable
         AddHeldModel("m");
         _load.IsBusy = true;
         var items = _store.Scrubs.ListReadTimes()
-            .Select(r => new ScrubItem(r.Key, r.Slice, ScrubbedModel.Piece, r.VerifiedMs, r.ReadMs)).ToList();
+            .Select(r => new SliceToScrub(r.Key, r.Slice, ScrubbedModel.Piece, r.VerifiedMs, r.ReadMs)).ToList();
         var due = items.Min(item => ScrubSchedule.GetDueMs(item, _timings.ScrubMs, Start, suspect: false));
         _time.StopWhen = () => _reads.Count > 0;
         await RunAsync(34 * Day);
@@ -252,12 +252,12 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.False(_holder.Findings[0].IsComplete);
     }
 
-    private long GetRoundStartMs(long unixMs) => AuditWindows.GetRoundStartMs(_key.Id, unixMs, _timings);
+    private long GetRoundStartMs(long unixMs) => AuditTimeWindows.GetRoundStartMs(_key.Id, unixMs, _timings);
 
     /// <summary>Switches to production timings and adds a model that has just been scrubbed.</summary>
     private void StartJustAfterARun()
     {
-        _timings = Timings.Real;
+        _timings = TimingProfile.Real;
         _time.Advance(GetRoundStartMs(Start) + Day + Hour - Start);
         AddHeldModel("m");
         _store.Scrubs.Save([(_holder.Models[0].Key, 0, _time.UnixMs), (_holder.Models[0].Key, 1, _time.UnixMs)], []);
@@ -312,7 +312,7 @@ public sealed class ScrubLoopTests : IDisposable
         using var loop = new ScrubLoop(
             _holder, () => _reader, _load, new ScrubProgressTracker(_store.Scrubs, _time), new DiskReadSpeedTracker(),
             _key, _store.Scrubs, _ledger,
-            _ => Task.FromResult<Timings?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
+            _ => Task.FromResult<TimingProfile?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
         await loop.StartAsync(CancellationToken.None);
         await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure.Reason}");
         await loop.StopAsync(CancellationToken.None);

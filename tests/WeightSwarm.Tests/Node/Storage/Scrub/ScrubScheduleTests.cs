@@ -11,7 +11,7 @@ public sealed class ScrubScheduleTests
 {
     private const long Second = 1000, Hour = 3600 * Second, Day = 24 * Hour, Giga = 1_000_000_000;
     private const long Start = 1_800_000_000_000;
-    private static readonly long _period = Timings.Real.ScrubMs;
+    private static readonly long _period = TimingProfile.Real.ScrubMs;
     private static readonly NodeId _node = NodeId.FromPublicKey("self"u8);
 
     [Theory]
@@ -117,8 +117,9 @@ public sealed class ScrubScheduleTests
         Assert.InRange(due, Start + 25 * Day, Start + 35 * Day);
     }
 
-    private static ScrubItem Item(int slice, long verifiedMs, long? readMs) =>
+    private static SliceToScrub Item(int slice, long verifiedMs, long? readMs) =>
         new(new LocalModelKey(Hash256.Compute("model"u8), "/d"), slice, 4 * Giga, verifiedMs, readMs);
 
-    private static long GetRoundStartMs(long unixMs) => AuditWindows.GetRoundStartMs(_node, unixMs, Timings.Real);
+    private static long GetRoundStartMs(long unixMs) =>
+        AuditTimeWindows.GetRoundStartMs(_node, unixMs, TimingProfile.Real);
 }

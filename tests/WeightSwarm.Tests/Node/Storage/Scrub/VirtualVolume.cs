@@ -12,12 +12,12 @@ internal sealed class VirtualVolume
 {
     private const long StepMs = 60_000;
 
-    private static readonly Timings _timings = Timings.Real;
+    private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly NodeId _node;
-    private readonly ScrubItem[] _items;
+    private readonly SliceToScrub[] _items;
     private readonly long _bytesPerSecond;
-    private Queue<ScrubItem> _ready = [];
+    private Queue<SliceToScrub> _ready = [];
     private long _runMs;
 
     public VirtualVolume(
@@ -26,7 +26,7 @@ internal sealed class VirtualVolume
         (_node, NowMs, _bytesPerSecond) = (node, startMs, bytesPerSecond);
         var key = new LocalModelKey(Hash256.Compute("model"u8), "/d");
         _items = [.. Enumerable.Range(0, slices).Select(
-            n => new ScrubItem(key, n, sliceBytes, startMs + filledWithinMs * n / slices, null))];
+            n => new SliceToScrub(key, n, sliceBytes, startMs + filledWithinMs * n / slices, null))];
     }
 
     public long NowMs { get; private set; }
@@ -58,10 +58,10 @@ internal sealed class VirtualVolume
 
     private void ListIfNewRun()
     {
-        var runMs = AuditWindows.GetRoundStartMs(_node, NowMs, _timings);
+        var runMs = AuditTimeWindows.GetRoundStartMs(_node, NowMs, _timings);
         if (runMs == _runMs) return;
         _runMs = runMs;
-        _ready = new Queue<ScrubItem>(
+        _ready = new Queue<SliceToScrub>(
             from item in _items
             where item.VerifiedMs <= NowMs
             let dueMs = ScrubSchedule.GetDueMsIfReady(item, _timings.ScrubMs, runMs, NowMs, suspect: false)
@@ -70,7 +70,7 @@ internal sealed class VirtualVolume
             select item);
     }
 
-    private void Read(ScrubItem item)
+    private void Read(SliceToScrub item)
     {
         (item.ReadMs is null ? FirstGaps : Gaps).Add(NowMs - item.LastMs);
         _items[item.Slice] = item with { ReadMs = NowMs };

@@ -9,7 +9,7 @@ public sealed class NextReplicaTimeEstimatorTests
     private const long Mebibyte = 1 << 20;
 
     private static SwarmFixture TwoSlices =>
-        new SwarmFixture().WithCopies(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
+        new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))
         .Nodes(1, 3).Holds(1, 0, 1);
 
     [Fact]

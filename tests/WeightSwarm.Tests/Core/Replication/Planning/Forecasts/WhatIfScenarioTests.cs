@@ -11,11 +11,11 @@ public sealed class WhatIfScenarioTests
     [Fact]
     public void Parse_ValidForms_Succeeds()
     {
-        Assert.Equal(new WhatIfScenario.Lose(30), WhatIfScenario.Parse("lose 30%"));
-        Assert.Equal(new WhatIfScenario.Lose(1), WhatIfScenario.Parse(" LOSE 1 % "));
-        Assert.Equal(new WhatIfScenario.Copies(4), WhatIfScenario.Parse("copies=4"));
-        Assert.Equal(new WhatIfScenario.Copies(64), WhatIfScenario.Parse("copies = 64"));
-        Assert.Equal(new WhatIfScenario.Leave("abcdefgh"), WhatIfScenario.Parse("leave abcdefgh"));
+        Assert.Equal(new WhatIfScenario.RandomNodeLoss(30), WhatIfScenario.Parse("lose 30%"));
+        Assert.Equal(new WhatIfScenario.RandomNodeLoss(1), WhatIfScenario.Parse(" LOSE 1 % "));
+        Assert.Equal(new WhatIfScenario.ReplicaTargetChange(4), WhatIfScenario.Parse("copies=4"));
+        Assert.Equal(new WhatIfScenario.ReplicaTargetChange(64), WhatIfScenario.Parse("copies = 64"));
+        Assert.Equal(new WhatIfScenario.NodeDeparture("abcdefgh"), WhatIfScenario.Parse("leave abcdefgh"));
     }
 
     [Theory]

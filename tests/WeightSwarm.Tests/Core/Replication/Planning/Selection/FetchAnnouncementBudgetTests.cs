@@ -11,7 +11,7 @@ public sealed class FetchAnnouncementBudgetTests
 {
     private const long GiB = 1L << 30;
 
-    private static readonly Policy _policy = new(5, Timings.Real, FailureDomainRule.Node, GiB);
+    private static readonly Policy _policy = new(5, TimingProfile.Real, FailureDomainRule.Node, GiB);
 
     [Fact]
     public void TryOpen_FirstClaim_IsAllowedHoweverLarge()

@@ -17,13 +17,13 @@ public sealed class FetchProgressCheckSelectorTests
 {
     private const int Claimant = 2, Last = 12;
     private static readonly Entry _model = SwarmFixture.Model(0, slices: 1);
-    private static readonly long _ttl = Timings.Drill.U0.ClaimTtlMs;
+    private static readonly long _ttl = TimingProfile.Drill.U0.ClaimTtlMs;
 
     private static SwarmFixture Claimed(long agoMs, int copies = 2) =>
         new SwarmFixture().WithCopies(copies).With(_model)
         .Nodes(1, Last).Holds(1, 0).Claims(Claimant, 0, score: 1, quietMs: agoMs);
 
-    private static Plan ComputePlan(SwarmView view, LocalPlannerInput? own = null) =>
+    private static ReplicationPlan ComputePlan(SwarmView view, LocalPlannerInput? own = null) =>
         new ReplicationPlanner().Plan(view, own ?? SwarmFixture.CreateSituation(), SwarmFixture.Now);
 
     private static List<int> GetChallengers(SwarmFixture swarm) => [.. Enumerable.Range(1, Last)

@@ -19,8 +19,8 @@ public sealed class ScarceSpaceAllocatorTests
         Assert.Equal([0, 1, 2], plans.Select(steps => steps.MinBy(s => s.DueInMs)!.Slice).Order());
         // A node waits two passes for its assigned slice, to see existing claims, and two more for the other slices, to
         // see the other nodes' claims.
-        var (own, others) = (2 * Timings.Drill.PlanMs, 4 * Timings.Drill.PlanMs);
-        Assert.All(plans, steps => Assert.InRange(steps.Min(s => s.DueInMs), own, own + Timings.Drill.U0.StepMs));
+        var (own, others) = (2 * TimingProfile.Drill.PlanMs, 4 * TimingProfile.Drill.PlanMs);
+        Assert.All(plans, steps => Assert.InRange(steps.Min(s => s.DueInMs), own, own + TimingProfile.Drill.U0.StepMs));
         Assert.All(plans, steps => Assert.Equal(2, steps.Count(s => s.DueInMs > others)));
     }
 

@@ -40,7 +40,7 @@ public class DownloadTimeEstimatorTests
     }
 
     /// <summary>Views a job ten seconds after the previous view.</summary>
-    private TimedJob Observe(uint megabytes, string phase = "downloading", string state = "running")
+    private JobWithTransferRate Observe(uint megabytes, string phase = "downloading", string state = "running")
     {
         _time.Advance(TimeSpan.FromSeconds(10));
         var job = new JobInfo { State = state, Phase = phase, BytesDone = megabytes * 1_000_000 };

@@ -17,7 +17,7 @@ public sealed class ModelSectionsTests
     [InlineData(Hostile, false)]
     public void Source_IsALink_OnlyForWebUrls(string source, bool isLink)
     {
-        var page = ModelOriginSection.Render(
+        var page = ModelProvenanceSection.Render(
             new ShowReply { Model = new ModelInfo { Source = source, Licence = Hostile } }, proof: null,
             new OriginInfo { Words = Hostile }, DateTimeOffset.UnixEpoch).ToString();
         Assert.Equal(isLink, page.Contains("<a ", StringComparison.Ordinal));

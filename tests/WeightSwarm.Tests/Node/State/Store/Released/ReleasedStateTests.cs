@@ -53,7 +53,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.Equal(
             (Path.Combine(_state, "donation"), 50_000_000L, false),
             (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));
-        Assert.Equal(DonatedFolderAge.InStep, new DonationGenerationCounter(store.Donations, ledger).Compare(donation));
+        Assert.Equal(FolderRollbackState.InStep, new FolderRollbackDetector(store.Donations, ledger).Compare(donation));
     }
 
     [Fact]

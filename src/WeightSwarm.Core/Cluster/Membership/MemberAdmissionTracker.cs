@@ -1,0 +1,119 @@
+using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Cluster.Membership;
+
+/// <summary>
+/// Tracks how long each member has been known and which members are admitted. An attacker can create keys for free, but
+/// not time or addresses. A new member is therefore not trusted for three weeks, and each address range has a member
+/// limit (<see cref="SubnetMemberLimiter"/>). Members seen when this node joined, or soon after, are trusted at once,
+/// because a new node knows nobody's age and in a new network every node is new. With the failure domain rule "node",
+/// neither restriction applies.
+/// </summary>
+internal sealed class MemberAdmissionTracker(NodeId self)
+{
+    private const int MaxKnown = 1 << 18;
+
+    private readonly SortedDictionary<NodeId, (long FirstMs, long LastMs)> _known = [];
+    private readonly SortedDictionary<NodeId, IReadOnlyList<IPAddress>> _members = [];
+    private SubnetMemberLimiter _caps = new();
+    private Policy? _policy;
+    private long? _joinedMs;
+
+    private bool IsOpen => _policy is { Domains: FailureDomainRule.Subnet };
+
+    /// <summary>Number of members over the membership limit of their IP address range.</summary>
+    public int OverLimitCount => _caps.OverLimitCount;
+
+    /// <summary>
+    /// Restores when a node was first seen or, for this node, when it joined. The time is monotonic and may be long
+    /// before startup.
+    /// </summary>
+    public void RestoreFirstSeen(NodeId node, long firstMs)
+    {
+        if (node == self) _joinedMs = firstMs;
+        else if (_known.Count < MaxKnown) _known[node] = (firstMs, firstMs);
+    }
+
+    /// <summary>Applies new network rules and recomputes which members are admitted, longest-known first.</summary>
+    public void ApplyPolicy(Policy policy)
+    {
+        _policy = policy;
+        _caps = new SubnetMemberLimiter();
+        if (!IsOpen)
+        {
+            _members.Clear();
+            _known.Clear();
+            return;
+        }
+        foreach (var node in _members.Keys.OrderBy(GetFirstSeenMs).ThenBy(n => n).ToList())
+            _caps.Join(node, _members[node]);
+    }
+
+    /// <summary>
+    /// Admits the existing members when the failure domain rule changes from "node" to "subnet". Their age was not
+    /// tracked before, so none is treated as a new, untrusted node.
+    /// </summary>
+    public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
+    {
+        if (!IsOpen || _joinedMs is not { } joined) return;
+        foreach (var (node, body) in nodes)
+        {
+            if (node == self || _members.ContainsKey(node)) continue;
+            RestoreFirstSeen(node, joined);
+            _members[node] = [.. body.Endpoints.Select(endpoint => new IPAddress(endpoint.Ip.Span))];
+            _caps.Join(node, _members[node]);
+        }
+    }
+
+    /// <summary>Handles a member's first or updated node record.</summary>
+    public void OnNodeRecord(NodeId node, IReadOnlyList<IPAddress> addresses, Instant now)
+    {
+        _joinedMs ??= now.MonotonicMs;
+        // The rule "node" needs no tracking, and such a network may have ten thousand nodes.
+        if (node == self || _policy is not null && !IsOpen) return;
+        if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
+        else Track(node, now);
+        _members[node] = addresses;
+        if (IsOpen) _caps.Join(node, addresses);
+    }
+
+    /// <summary>Removes a member whose node record expired, and returns the members admitted in its place.</summary>
+    public IReadOnlyList<NodeId> OnLeft(NodeId node)
+    {
+        _members.Remove(node);
+        return IsOpen ? _caps.Leave(node) : [];
+    }
+
+    /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
+    public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
+
+    /// <summary>Returns when (monotonic) a node becomes trusted; null for this node or one always trusted.</summary>
+    public long? GetProbationEndMs(NodeId node)
+    {
+        if (!IsOpen || node == self || _joinedMs is not { } joined) return null;
+        var first = GetFirstSeenMs(node);
+        return first <= joined + _policy!.Timings.SettleMs ? null
+            : first == long.MaxValue ? first : first + _policy.Timings.ProbationMs;
+    }
+
+    /// <summary>Returns the monotonic time when a member was first seen; the maximum value if not tracked.</summary>
+    public long GetFirstSeenMs(NodeId node) => _known.TryGetValue(node, out var known) ? known.FirstMs : long.MaxValue;
+
+    private void Track(NodeId node, Instant now)
+    {
+        if (_known.Count >= MaxKnown) ForgetLost(now);
+        // If the table is still full, the new node stays on probation rather than evicting a known one.
+        if (_known.Count < MaxKnown) _known.Add(node, (now.MonotonicMs, now.MonotonicMs));
+    }
+
+    private void ForgetLost(Instant now)
+    {
+        var lostMs = (_policy?.Timings ?? TimingProfile.Real).LostMs;
+        foreach (var (node, known) in _known.ToList())
+            if (!_members.ContainsKey(node) && now.MonotonicMs - known.LastMs > lostMs)
+                _known.Remove(node);
+    }
+}

@@ -1,0 +1,64 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>One node's report on whether a model that it stores is still at its download URL.</summary>
+public sealed record UpstreamStatusVote(NodeId Node, UpstreamCheckResult Finding);
+
+/// <summary>
+/// The immutable majority verdict on whether a model is still available at its download URL. Three nodes that store the
+/// model vote: of those that have published a report, the three with the lowest hash score. A node that lies, or that
+/// the server blocks, is thus outvoted.
+/// </summary>
+public sealed class UpstreamStatusVerdict
+{
+    /// <summary>Number of nodes storing a model that check whether it is still at its download URL.</summary>
+    public const int MaxWatchers = 3;
+
+    private UpstreamStatusVerdict(
+        ImmutableArray<UpstreamStatusVote> watchers, UpstreamCheckResult? verdict) =>
+        (Watchers, Verdict) = (watchers, verdict);
+
+    /// <summary>The value for a model whose download origin no node has checked.</summary>
+    public static UpstreamStatusVerdict Unwatched { get; } = new([], null);
+
+    /// <summary>The nodes that check the model's download URL, ordered by hash score.</summary>
+    public ImmutableArray<UpstreamStatusVote> Watchers { get; }
+
+    /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
+    public UpstreamCheckResult? Verdict { get; }
+
+    /// <summary>Whether the model has changed at, or is no longer available from, its download origin.</summary>
+    public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
+
+    /// <summary>
+    /// Computes the hash score that selects which of the nodes storing a model check its download URL. It is the same
+    /// on every node, and the lowest scores are selected.
+    /// </summary>
+    public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
+        Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
+
+    /// <summary>Computes the majority verdict on a model's download URL from the checking nodes' reports.</summary>
+    public static UpstreamStatusVerdict FromReports(
+        Hash256 model, IEnumerable<UpstreamStatusVote> reports, TimingProfile timings)
+    {
+        ImmutableArray<UpstreamStatusVote> watchers =
+            [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+        var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
+            .ToList();
+        var changed = votes.FindAll(finding => finding.State != DownloadOriginState.There);
+        // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
+        var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
+            .MaxBy(same => (same.Count(), same.Key));
+        return new UpstreamStatusVerdict(watchers, agreed is null ? null
+            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
+    }
+
+    // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
+    private static bool IsConclusive(UpstreamCheckResult finding, TimingProfile timings) =>
+        finding.State != DownloadOriginState.Unreachable
+        || finding.CheckedMs - finding.SinceMs >= timings.OriginCheckMs;
+}

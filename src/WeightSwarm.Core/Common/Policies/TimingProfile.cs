@@ -1,0 +1,280 @@
+namespace WeightSwarm.Core.Common.Policies;
+
+/// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
+public enum RepairUrgency
+{
+    /// <summary>At most one copy of the model slice is on a recently seen node.</summary>
+    U0 = 0,
+    /// <summary>Only two copies, or fewer than a third of the target, are on recently seen nodes.</summary>
+    U1 = 1,
+    /// <summary>The model slice has fewer copies than its target.</summary>
+    U2 = 2,
+    /// <summary>Enough copies, but a failure-domain rule is broken.</summary>
+    U3 = 3,
+    /// <summary>No repair is needed.</summary>
+    None = 4,
+}
+
+/// <summary>The delays before a node starts fetching a missing replica at one urgency level, in milliseconds.</summary>
+/// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
+/// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
+/// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
+public readonly record struct ReplicaFetchDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
+{
+    /// <summary>Maximum lifetime of a fetch announcement, so fake progress cannot block other nodes forever.</summary>
+    public long MaxFetchMs => 12 * ClaimTtlMs;
+}
+
+/// <summary>
+/// An immutable timing profile holding every network timer, in milliseconds. The network rules select it so that all
+/// nodes agree. No timer is defined anywhere else.
+/// </summary>
+public sealed record TimingProfile
+{
+    private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour;
+
+    /// <summary>The profile's name: "real" for production or "drill" for demos and tests.</summary>
+    public required string Name { get; init; }
+    /// <summary>Interval at which a node renews its records.</summary>
+    public required long LeaseRenewMs { get; init; }
+    /// <summary>Lifetime of a node's records unless renewed.</summary>
+    public required long LeaseTtlMs { get; init; }
+    /// <summary>How long an offline node's replicas still count, until its own grace period has been learned.</summary>
+    public required long GraceMs { get; init; }
+    /// <summary>A replica counts as recently seen if its node was seen within this window.</summary>
+    public required long RecentMs { get; init; }
+    /// <summary>A replica counts as online if its node was seen within this window.</summary>
+    public required long OnlineMs { get; init; }
+    /// <summary>Interval between liveness probes of a monitored node.</summary>
+    public required long ProbeMs { get; init; }
+    /// <summary>Number of consecutive failed liveness checks before a node is reported down.</summary>
+    public required int ProbeMisses { get; init; }
+    /// <summary>Processing lag at which a node considers itself degraded.</summary>
+    public required long LagMs { get; init; }
+    /// <summary>Interval between planner runs.</summary>
+    public required long PlanMs { get; init; }
+    /// <summary>
+    /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
+    /// theirs (W in the safety proof in docs/internals/releases.md).
+    /// </summary>
+    public required long ReleaseWaitMs { get; init; }
+    /// <summary>
+    /// How long other nodes' proofs that they store a model slice allow this node to delete its own replica (R in
+    /// docs/internals/releases.md).
+    /// </summary>
+    public required long ProofValidityMs { get; init; }
+    /// <summary>
+    /// Lifetime of an announced intent to delete a replica. Exceeds the sum of <see cref="ReleaseWaitMs"/>,
+    /// <see cref="ProofValidityMs"/> and the clock skew.
+    /// </summary>
+    public required long IntentTtlMs { get; init; }
+    /// <summary>Backoff before retrying an abandoned replica deletion; the actual wait is 1 to 2 times this.</summary>
+    public required long ReleaseBackoffMs { get; init; }
+    /// <summary>Maximum random delay before starting to delete a replica because its disk space is needed.</summary>
+    public required long ReleaseStepMs { get; init; }
+    /// <summary>Maximum random delay before starting to delete a replica that exceeds the target count.</summary>
+    public required long ReleaseJitterMs { get; init; }
+    /// <summary>How long a model slice must have more replicas than its target before one is deleted.</summary>
+    public required long SurplusMs { get; init; }
+    /// <summary>Time after a catalogue entry changes during which its surplus replicas are not deleted.</summary>
+    public required long EntrySettleMs { get; init; }
+    /// <summary>
+    /// Like <see cref="EntrySettleMs"/>, for changes by a curator (a key allowed to add models). Long enough for the
+    /// network's founder to notice a stolen key. Models added within this period rank below all older ones.
+    /// </summary>
+    public required long CuratorSettleMs { get; init; }
+    /// <summary>Interval between audits of each copy.</summary>
+    public required long AuditMs { get; init; }
+    /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
+    public required long AuditTimeoutMs { get; init; }
+    /// <summary>
+    /// Delay before re-auditing a node that denied having a model slice. Long enough for a node to start up, and for
+    /// its announcement that it no longer has the slice to arrive.
+    /// </summary>
+    public required long AuditConfirmMs { get; init; }
+    /// <summary>
+    /// Interval between audits in which a peer must hash part of a model slice that both nodes store, by a deadline.
+    /// </summary>
+    public required long TimedChallengeMs { get; init; }
+    /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
+    public required long TrashMs { get; init; }
+    /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>
+    public required long ScrubMs { get; init; }
+    /// <summary>Period after startup during which a node does not judge the state of its peers.</summary>
+    public required long StartupQuietMs { get; init; }
+    /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
+    public required long LostMs { get; init; }
+    /// <summary>How long a newly seen node remains untrusted in an open network.</summary>
+    public required long ProbationMs { get; init; }
+    /// <summary>Period after joining a network during which a node trusts newly seen peers immediately.</summary>
+    public required long SettleMs { get; init; }
+    /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
+    public required long ClockSkewMs { get; init; }
+    /// <summary>Time window over which the mass-outage detector (a circuit breaker) averages its baseline.</summary>
+    public required long BreakerWindowMs { get; init; }
+    /// <summary>Interval between anti-entropy rounds with each neighbour.</summary>
+    public required long ReconcileMs { get; init; }
+    /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
+    public required long ReconcileFarMs { get; init; }
+    /// <summary>Minimum interval between a node's announcements of which parts of a model it stores.</summary>
+    public required long HoldingGapMs { get; init; }
+    /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
+    public required long OriginRetryMs { get; init; }
+    /// <summary>Maximum backoff for an origin server, unless it requests a longer one.</summary>
+    public required long MaxOriginRetryMs { get; init; }
+    /// <summary>Time without data after which an origin counts as stalled.</summary>
+    public required long OriginStallMs { get; init; }
+    /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
+    public required long OriginDistrustMs { get; init; }
+    /// <summary>Approximate interval between a node's checks that a model is still at its download URL.</summary>
+    public required long OriginCheckMs { get; init; }
+    /// <summary>
+    /// Delay before a node first checks a model's download URL, multiplied by its rank among the checking nodes to
+    /// stagger them. Also the minimum interval between one node's checks.
+    /// </summary>
+    public required long OriginStepMs { get; init; }
+    /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
+    public required long TickMs { get; init; }
+    /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
+    public required long DialRetryMs { get; init; }
+    /// <summary>Minimum interval between a node's announcements of new records, which are batched in between.</summary>
+    public required long AnnounceMs { get; init; }
+    /// <summary>Delay before requesting a record that was announced but not received.</summary>
+    public required long GraftMs { get; init; }
+    /// <summary>Delay before requesting a missing record from the next peer that announced it.</summary>
+    public required long GraftRetryMs { get; init; }
+    /// <summary>Time without incoming data after which a restore fails.</summary>
+    public required long RestoreTimeoutMs { get; init; }
+    /// <summary>The delays before fetching a missing replica at this urgency level.</summary>
+    public required ReplicaFetchDelays U0 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required ReplicaFetchDelays U1 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required ReplicaFetchDelays U2 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required ReplicaFetchDelays U3 { get; init; }
+
+    /// <summary>
+    /// Returns the delays before fetching a replica. <see cref="RepairUrgency.None"/> uses those of U3.
+    /// </summary>
+    public ReplicaFetchDelays GetAcquireDelays(RepairUrgency urgency) => urgency switch
+    {
+        RepairUrgency.U0 => U0,
+        RepairUrgency.U1 => U1,
+        RepairUrgency.U2 => U2,
+        _ => U3,
+    };
+
+    /// <summary>The profile for production networks.</summary>
+    public static TimingProfile Real { get; } = new()
+    {
+        Name = "real",
+        LeaseRenewMs = Day,
+        LeaseTtlMs = 72 * Hour,
+        GraceMs = 72 * Hour,
+        RecentMs = Day,
+        OnlineMs = 15 * Minute,
+        ProbeMs = Minute,
+        ProbeMisses = 3,
+        LagMs = Second,
+        PlanMs = Minute,
+        ReleaseWaitMs = 30 * Minute,
+        ProofValidityMs = Minute,
+        IntentTtlMs = 2 * Hour,
+        ReleaseBackoffMs = 6 * Hour,
+        ReleaseStepMs = 10 * Minute,
+        ReleaseJitterMs = Hour,
+        SurplusMs = 7 * Day,
+        EntrySettleMs = 30 * Day,
+        CuratorSettleMs = 90 * Day,
+        AuditMs = Day,
+        AuditTimeoutMs = 30 * Second,
+        AuditConfirmMs = 15 * Minute,
+        TimedChallengeMs = 30 * Day,
+        TrashMs = 7 * Day,
+        ScrubMs = 30 * Day,
+        StartupQuietMs = 5 * Minute,
+        LostMs = 30 * Day,
+        ProbationMs = 21 * Day,
+        SettleMs = Day,
+        ClockSkewMs = 10 * Minute,
+        BreakerWindowMs = 3 * Day,
+        ReconcileMs = 5 * Minute,
+        ReconcileFarMs = 15 * Minute,
+        HoldingGapMs = Minute,
+        OriginRetryMs = Second,
+        MaxOriginRetryMs = 15 * Minute,
+        OriginStallMs = 20 * Second,
+        OriginDistrustMs = Day,
+        OriginCheckMs = 7 * Day,
+        OriginStepMs = Hour,
+        TickMs = Second,
+        DialRetryMs = 15 * Second,
+        AnnounceMs = Second / 4,
+        GraftMs = Second / 2,
+        GraftRetryMs = Second / 4,
+        RestoreTimeoutMs = 2 * Minute,
+        U0 = new ReplicaFetchDelays(0, 10 * Second, 5 * Minute),
+        U1 = new ReplicaFetchDelays(Minute, 30 * Second, 30 * Minute),
+        U2 = new ReplicaFetchDelays(10 * Minute, 90 * Second, Day),
+        U3 = new ReplicaFetchDelays(Day, Hour, Day),
+    };
+
+    /// <summary>The profile for demos and tests on one machine: the same rules, thousands of times faster.</summary>
+    public static TimingProfile Drill { get; } = new()
+    {
+        Name = "drill",
+        LeaseRenewMs = 10 * Second,
+        LeaseTtlMs = 30 * Second,
+        GraceMs = 20 * Second,
+        RecentMs = 8 * Second,
+        OnlineMs = 3 * Second,
+        ProbeMs = Second,
+        ProbeMisses = 3,
+        LagMs = Second,
+        PlanMs = Second,
+        ReleaseWaitMs = 3 * Second,
+        ProofValidityMs = 2 * Second,
+        IntentTtlMs = 20 * Second,
+        ReleaseBackoffMs = 3 * Second,
+        ReleaseStepMs = Second,
+        ReleaseJitterMs = 2 * Second,
+        SurplusMs = 5 * Second,
+        EntrySettleMs = 10 * Second,
+        CuratorSettleMs = 30 * Second,
+        AuditMs = 10 * Second,
+        AuditTimeoutMs = 5 * Second,
+        AuditConfirmMs = 11 * Second,
+        TimedChallengeMs = Minute,
+        TrashMs = Minute,
+        ScrubMs = 5 * Minute,
+        StartupQuietMs = 3 * Second,
+        LostMs = 5 * Minute,
+        ProbationMs = 210 * Second,
+        SettleMs = 10 * Second,
+        ClockSkewMs = 5 * Second,
+        BreakerWindowMs = Minute,
+        ReconcileMs = 5 * Second,
+        ReconcileFarMs = 15 * Second,
+        HoldingGapMs = Second / 4,
+        OriginRetryMs = Second / 10,
+        MaxOriginRetryMs = 2 * Second,
+        OriginStallMs = Second,
+        OriginDistrustMs = 5 * Minute,
+        OriginCheckMs = 5 * Second,
+        OriginStepMs = Second,
+        TickMs = Second / 10,
+        DialRetryMs = Second / 2,
+        AnnounceMs = Second / 10,
+        GraftMs = Second / 2,
+        GraftRetryMs = Second / 4,
+        RestoreTimeoutMs = 10 * Second,
+        U0 = new ReplicaFetchDelays(0, Second, 10 * Second),
+        U1 = new ReplicaFetchDelays(Second / 2, Second, 20 * Second),
+        U2 = new ReplicaFetchDelays(Second, 2 * Second, 30 * Second),
+        U3 = new ReplicaFetchDelays(10 * Second, 5 * Second, 30 * Second),
+    };
+
+    /// <summary>Returns the profile with this name, or null.</summary>
+    public static TimingProfile? FindByName(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };
+}

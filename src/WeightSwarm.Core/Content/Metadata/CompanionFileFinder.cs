@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Content.Metadata;
+
+/// <summary>Finds the files of a repository that belong with a selection of its weights.</summary>
+public static partial class CompanionFileFinder
+{
+    // Ollama reads these from a GGUF repository.
+    private static readonly string[] _promptFiles = ["template", "params", "system"];
+    private static readonly string[] _documents = ["README.md", "NOTICE", "NOTICE.txt", "NOTICE.md", "USE_POLICY.md"];
+
+    /// <summary>Whether a relative path is a file with the model's licence, such as LICENSE or MODEL_LICENSE.</summary>
+    public static bool IsLicence(string path) =>
+        LicenceRegex().IsMatch(path) && !path.Contains("third", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether every licence file has "code" in its name, so none is known to cover the weights.</summary>
+    public static bool CoverOnlyCode(IEnumerable<string> licenceNames) =>
+        licenceNames.All(name => name.Contains("code", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Whether a relative path is the model card, a licence, or a notice that licences require.</summary>
+    public static bool IsDocument(string path) =>
+        IsLicence(path) || _documents.Contains(path, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Selects the GGUF files of a quantisation (see <see cref="GgufQuantisationSelector.Select"/>), plus the vision
+    /// projector, prompt files, model card, licences and notices. Empty if there is no such quantisation.
+    /// </summary>
+    public static ImmutableArray<string> SelectQuantisation(IReadOnlyCollection<string> paths, string tag)
+    {
+        var weights = GgufQuantisationSelector.Select(paths, tag);
+        var projector = GgufQuantisationSelector.FindProjector(paths, tag);
+        var others = paths.Where(path => path == projector || _promptFiles.Contains(path) || IsDocument(path));
+        return weights.IsEmpty ? [] : [.. weights, .. others];
+    }
+
+    /// <summary>
+    /// Selects a file or folder, plus the model card, licences and notices. Selecting one shard of a GGUF file selects
+    /// them all. Returns nothing if the path does not exist.
+    /// </summary>
+    public static ImmutableArray<string> SelectPath(IReadOnlyCollection<string> paths, string selected)
+    {
+        var named = paths.Where(path => ModelReference.Selects(selected, path)).ToList();
+        return named.Count == 0 ? []
+            : [.. named.Union(GgufQuantisationSelector.SelectShards(paths, selected)).Union(paths.Where(IsDocument))];
+    }
+
+    [GeneratedRegex(
+        @"^(([\w -]*[-_ ])?(LICEN[CS]E|COPYING)([-_ ][\w -]*(\.[0-9]+)*)?|LICEN[CS]E\.\w+)(\.(txt|md|rst|html|pdf))?$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex LicenceRegex();
+}

@@ -1,0 +1,19 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Content.Metadata;
+
+/// <summary>Creates the revision name for a model that contains only some of a Git commit's files.</summary>
+public static class FileSubsetRevisionNamer
+{
+    private const int TagLength = 8;
+
+    /// <summary>
+    /// Returns the revision name: the commit hash (40 hexadecimal digits), '+' and a tag that depends only on the set
+    /// of paths, in any order.
+    /// </summary>
+    public static string GetRevision(string commit, IEnumerable<string> paths)
+    {
+        var all = string.Join('\n', paths.Order(StringComparer.Ordinal));
+        return $"{commit}+{Hash256.Compute(Encoding.UTF8.GetBytes(all)).ToString()[..TagLength]}";
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Tracks the two longest-lived neighbours that this node chose itself. The next run dials them first, so an attacker
+/// cannot eclipse the node by being first to connect after a restart.
+/// </summary>
+internal sealed class AnchorPeerTracker(
+    GossipSessionTable sessions, GossipNeighbourManager overlay, CoreOutputCollector outbox)
+{
+    private List<RememberedPeer> _anchors = [];
+
+    /// <summary>Emits a request to save the peers to dial first after a restart, if they have changed.</summary>
+    public void Update()
+    {
+        Session? oldest = null, second = null;
+        foreach (var session in sessions.All)
+            if (session.Active && overlay.IsOwnChoice(session))
+            {
+                if (oldest is null || session.OpenedMs < oldest.OpenedMs) (oldest, second) = (session, oldest);
+                else if (second is null || session.OpenedMs < second.OpenedMs) second = session;
+            }
+        var found = second is not null ? 2 : oldest is not null ? 1 : 0;
+        // Keep the previous anchors rather than replace them with fewer.
+        if (found < _anchors.Count) return;
+        if (found == _anchors.Count && IsAnchor(0, oldest) && IsAnchor(1, second)) return;
+        _anchors = [.. new[] { oldest, second }.OfType<Session>().Select(s => new RememberedPeer(s.Peer, s.Remote))];
+        outbox.Add(new CoreOutput.AnchorPeersChanged(_anchors));
+    }
+
+    private bool IsAnchor(int place, Session? session) => session is null ||
+        _anchors[place].Node == session.Peer && _anchors[place].EndPoint.Equals(session.Remote);
+}

@@ -1,0 +1,15 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Messages;
+
+/// <summary>The range of model slices that a client of the HTTP endpoint is reading; bounds inclusive.</summary>
+public sealed record SliceReadRequest(Hash256 Model, int FirstSlice, int LastSlice)
+{
+    /// <summary>Whether the request needs the given slice.</summary>
+    public bool Covers(Hash256 model, int slice) => model == Model && slice >= FirstSlice && slice <= LastSlice;
+}
+
+/// <summary>The slices of a model that are only cached for HTTP clients, rather than stored as replicas.</summary>
+/// <param name="Model">The model's id.</param>
+/// <param name="LastReads">For each such slice, a number that is higher the more recently it was read.</param>
+public sealed record CachedSliceRecency(Hash256 Model, ImmutableSortedDictionary<int, long> LastReads);

@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>
+/// Selects the Merkle leaves (16 KiB blocks) of a proof-of-possession challenge from its nonce, so that the challenger
+/// cannot choose them and the prover cannot predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model
+/// | model slice | i), scaled to the number of leaves. Duplicates are redrawn.
+/// </summary>
+public static class ChallengeLeafSelector
+{
+    /// <summary>Maximum leaves per challenge, which keeps the answer well below the frame limit.</summary>
+    public const int MaxLeaves = 8;
+
+    private const int MaxDraws = 1024;
+
+    private static ReadOnlySpan<byte> Domain => "weightswarm/leaves/1\0"u8;
+    private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
+
+    /// <summary>Selects <paramref name="count"/> distinct leaves (all, if fewer), in model slice order.</summary>
+    public static ImmutableArray<MerkleLeafPosition> Select(
+        SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MaxLeaves);
+        var runs = layout.GetRuns(slice);
+        var leaves = runs.Sum(run => run.Leaves);
+        var drawn = new SortedSet<long>();
+        for (var draw = 0; drawn.Count < Math.Min(count, leaves) && draw < MaxDraws; draw++)
+            drawn.Add(
+                (long)Math.BigMul(NonceDerivedRandom.Compute(Domain, nonce, model, slice, draw), (ulong)leaves, out _));
+        return [.. drawn.Select(index => Locate(runs, index))];
+    }
+
+    /// <summary>
+    /// Selects one Merkle leaf within the given parts of a model slice, or null if they have none. Uses its own hash
+    /// domain string, so the result is independent of other challenges.
+    /// </summary>
+    public static MerkleLeafPosition? SelectWithin(
+        SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)
+    {
+        var runs = layout.GetRuns(slice, parts);
+        if (runs.IsEmpty) return null;
+        var draw = NonceDerivedRandom.Compute(PartsDomain, nonce, model, slice, 0);
+        return Locate(runs, (long)Math.BigMul(draw, (ulong)runs.Sum(run => run.Leaves), out _));
+    }
+
+    private static MerkleLeafPosition Locate(ImmutableArray<MerkleLeafRange> runs, long index)
+    {
+        foreach (var run in runs)
+        {
+            if (index < run.Leaves) return new MerkleLeafPosition(run.File, run.FirstLeaf + index);
+            index -= run.Leaves;
+        }
+        throw new ArgumentOutOfRangeException(nameof(index), index, "the leaf index is beyond the end of the slice");
+    }
+}

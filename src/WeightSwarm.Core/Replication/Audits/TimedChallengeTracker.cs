@@ -1,0 +1,47 @@
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>Results of the timed challenges of one replica since the daemon started.</summary>
+/// <param name="InTime">Number of correct answers within the time limit.</param>
+/// <param name="Slow">Number of correct but late answers.</param>
+/// <param name="Different">Number of answers with a different hash.</param>
+/// <param name="Unclear">Number of missing or unclear answers.</param>
+/// <param name="WasSlow">Whether the last correct answer was late.</param>
+public sealed record TimedChallengeResults(int InTime, int Slow, int Different, int Unclear, bool WasSlow)
+{
+    /// <summary>The state before any challenge.</summary>
+    public static TimedChallengeResults None { get; } = new(0, 0, 0, 0, false);
+}
+
+/// <summary>
+/// Tracks the results of this node's timed challenges. They are not gossiped and do not affect replica counts, because
+/// a slow or busy disk or a distant peer can also cause a late answer. Not thread-safe.
+/// </summary>
+public sealed class TimedChallengeTracker
+{
+    private readonly SortedDictionary<ReplicaKey, TimedChallengeResults> _copies = [];
+
+    /// <summary>All challenged replicas, in key order.</summary>
+    public IReadOnlyDictionary<ReplicaKey, TimedChallengeResults> Copies => _copies;
+
+    /// <summary>Returns the results for a replica.</summary>
+    public TimedChallengeResults Get(ReplicaKey copy) =>
+        _copies.GetValueOrDefault(copy, TimedChallengeResults.None);
+
+    /// <summary>Records the outcome of a challenge.</summary>
+    public void RecordOutcome(ReplicaKey copy, TimedHashOutcome outcome)
+    {
+        var results = Get(copy);
+        _copies[copy] = outcome switch
+        {
+            TimedHashOutcome.InTime => results with { InTime = results.InTime + 1, WasSlow = false },
+            TimedHashOutcome.Slow => results with { Slow = results.Slow + 1, WasSlow = true },
+            TimedHashOutcome.Different => results with { Different = results.Different + 1 },
+            _ => results with { Unclear = results.Unclear + 1 },
+        };
+    }
+
+    /// <summary>Deletes the results for a replica.</summary>
+    public void Forget(ReplicaKey copy) => _copies.Remove(copy);
+}

@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>A slice in the <see cref="ReadThroughCache"/>, and its status in the network.</summary>
+/// <param name="Model">The slice's model.</param>
+/// <param name="Slice">The slice's index.</param>
+/// <param name="Bytes">The slice's size.</param>
+/// <param name="Need">How urgently the network needs this node's copy as a replica.</param>
+/// <param name="Holders">The online nodes that advertise the slice and have no intent to release it.</param>
+internal sealed record CachedSlice(
+    Hash256 Model, int Slice, long Bytes, RepairUrgency Need, ImmutableArray<NodeId> Holders)
+{
+    public (Hash256 Model, int Slice) Key => (Model, Slice);
+
+    /// <summary>Whether the slice may be evicted once another node proves that it stores a replica.</summary>
+    public bool IsSpare => Need == RepairUrgency.None && !Holders.IsEmpty;
+}
+
+/// <summary>Determines which cached slices the network needs as replicas. Valid for one view at one time.</summary>
+internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState replication, Instant now)
+{
+    private readonly SliceReplicaCounter _counter = new(view, now);
+    private readonly DeletionSafetyFactsReader _reader = new(view, view.Self, now);
+
+    /// <summary>Lists the cached slices of the models that this node tracks, least recently read first.</summary>
+    public List<CachedSlice> List() =>
+    [
+        .. replication.Cache.Stored
+            .SelectMany(model => model.Value.Slices.Select(slice => Find(model.Key, slice))).OfType<CachedSlice>()
+            .OrderBy(cached => replication.Cache.GetLastRead(cached.Model, cached.Slice)),
+    ];
+
+    /// <summary>Returns a slice's status; null if it is not cached, or if this node does not track its model.</summary>
+    public CachedSlice? Find(Hash256 model, int slice)
+    {
+        if (!replication.Cache.GetStored(model).Contains(slice) || view.Find(model) is not { } seen
+            || slice >= seen.Entry.Slices || _reader.Read(model, slice) is not { } facts) return null;
+        var holders = facts.Holders
+            .Where(holder => holder.Counts && !facts.Intents.Any(intent => intent.Ticket.Node == holder.Node));
+        return new CachedSlice(
+            model, slice, seen.Entry.GetSliceBytes(slice), GetNeed(seen, slice), [.. holders.Select(h => h.Node)]);
+    }
+
+    private RepairUrgency GetNeed(ModelReplicationSnapshot model, int slice)
+    {
+        var (tally, nodes) = (_counter.TallySlice(model, slice), _counter.Nodes);
+        // Without another source, even a replica that does not count lets other nodes repair the slice.
+        if (tally.Sources == 0) return tally.NeedBeforeClaims > 0 ? tally.UrgencyBeforeClaims : RepairUrgency.None;
+        var wouldCount = !replication.Draining && replication.Declines.FindMatchingRule(model.Entry) is null
+            && (nodes.Self < 0 || nodes.FindOccupiedConflict(nodes.Self, out _) < 0);
+        return tally.Need > 0 && wouldCount ? tally.Urgency : RepairUrgency.None;
+    }
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Another node that advertises the model slice that this node wants to delete.</summary>
+/// <param name="Node">The holder's id.</param>
+/// <param name="Domains">The holder's failure domains. Two holders that share one count once.</param>
+/// <param name="Counts">Whether the holder is online, not draining, and not releasing the slice for its owner.</param>
+/// <param name="OnProbation">Whether the holder is new or has failed too many audits.</param>
+internal sealed record OtherSliceHolder(
+    NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
+
+/// <summary>What this node knows when deciding whether it may delete its replica of a model slice.</summary>
+internal sealed record DeletionSafetyFacts
+{
+    public required int Target { get; init; }
+    /// <summary>Other nodes that advertise the model slice, ordered by node id.</summary>
+    public required ImmutableArray<OtherSliceHolder> Holders { get; init; }
+    /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
+    public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
+    /// <summary>Whether this node stores only part of the model and is not going to fetch the rest.</summary>
+    public bool IsFragment { get; init; }
+    /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
+    public bool Wanted { get; init; } = true;
+    /// <summary>
+    /// Whether the owner's deadline for freeing space has passed, so that the model slice is deleted without proof of
+    /// other replicas.
+    /// </summary>
+    public bool DeadlinePassed { get; init; }
+    /// <summary>Replicas that must remain when freeing space for another model; null to require the target.</summary>
+    public int? CopiesToLeave { get; init; }
+    /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
+    public string? BlockedReason { get; init; }
+    /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
+    public bool MonitorsUnreachable { get; init; }
+    public int Neighbours { get; init; }
+    /// <summary>Whether this node may announce one more planned deletion of a model slice.</summary>
+    public bool MayAnnounce { get; init; } = true;
+
+    /// <summary>
+    /// Returns the number of replicas that must exist elsewhere before this one is deleted: the target, plus a safety
+    /// margin when deleting a surplus replica, unless <see cref="IsFragment"/> is set.
+    /// </summary>
+    public int GetRequiredReplicas(SliceDeletionReason reason) =>
+        reason == SliceDeletionReason.MakeRoom ? CopiesToLeave ?? Target
+        : Target + (reason == SliceDeletionReason.Trim && !IsFragment ? ReplicaDeletionProcedure.TrimMargin : 0);
+}

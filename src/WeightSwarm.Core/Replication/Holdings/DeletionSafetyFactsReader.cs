@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Reads from the network view the facts that decide if a local model slice may be deleted.</summary>
+internal sealed class DeletionSafetyFactsReader(SwarmView view, NodeId self, Instant now)
+{
+    private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
+    private readonly SortedDictionary<Hash256, HolderRetentionRanking> _orders = [];
+    private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
+
+    /// <summary>Returns the facts that decide if a model slice may be deleted; null for an unknown model.</summary>
+    public DeletionSafetyFacts? Read(Hash256 model, int slice)
+    {
+        if (view.Find(model) is not { IsWatched: true } seen) return null;
+        return new DeletionSafetyFacts
+        {
+            // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
+            // space.
+            Target = seen.GetCataloguedTarget(view.Policy),
+            Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
+                .Select(h => ToReleaseHolder(h, model, slice))],
+            Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+            IsFragment = IsFragment(seen),
+        };
+    }
+
+    /// <summary>
+    /// Whether this node's replica is surplus: enough nodes ranked above it in the <see cref="HolderRetentionRanking"/>
+    /// store the slice. Without that ranking, nodes would delete different surplus slices and none would keep a
+    /// complete copy.
+    /// </summary>
+    public bool IsSurplus(ModelReplicationSnapshot model, DeletionSafetyFacts facts)
+    {
+        var required = facts.GetRequiredReplicas(SliceDeletionReason.Trim);
+        if (facts.Holders.Length < required) return false;
+        var order = GetOrder(model);
+        var ahead = facts.Holders.Where(h => h.Counts && order.GetRank(h.Node) < order.GetRank(self));
+        return ReplicaDeletionProcedure.CountIndependent(ahead, facts.Target) >= required;
+    }
+
+    // A target that a curator has lowered keeps its margin, because the curator's key may have been stolen.
+    private bool IsFragment(ModelReplicationSnapshot model) =>
+        (model.IsFounderEntry || model.GetCataloguedTarget(view.Policy) >= view.Policy.Copies)
+        && GetOrder(model).IsFragment(self);
+
+    private HolderRetentionRanking GetOrder(ModelReplicationSnapshot model) =>
+        _orders.TryGetValue(model.Entry.ModelId, out var order) ? order
+            : _orders[model.Entry.ModelId] = new HolderRetentionRanking(view, model, now);
+
+    public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
+
+    private OtherSliceHolder ToReleaseHolder(ModelSlicesOnNode holder, Hash256 model, int slice)
+    {
+        var known = view.Nodes.TryGetValue(holder.Node, out var node);
+        var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
+            && !holder.Away.Contains(slice)
+            && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice));
+        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
+        return new OtherSliceHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
+    }
+
+    /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
+    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
+    {
+        if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
+        if (!_domains.TryGetValue(node.Id, out var domains))
+            _domains[node.Id] = domains = FailureDomains.FromNode(node);
+        return domains;
+    }
+}

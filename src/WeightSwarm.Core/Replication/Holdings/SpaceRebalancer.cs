@@ -1,0 +1,161 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>
+/// Frees space for an under-replicated model when all nodes are full. Each round performs one swap
+/// (<see cref="SliceSwapPlan"/>): other nodes prove that they store the slices to fetch, this node safely deletes
+/// better-replicated slices, and the planner fetches into the freed space. See docs/internals/releases.md.
+/// </summary>
+internal sealed class SpaceRebalancer(
+    NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
+    SplitMix64 random)
+{
+    // Models whose last round failed, and when they may have another, in monotonic milliseconds.
+    private readonly SortedDictionary<Hash256, long> _retryMs = [];
+    private long? _startMs;
+    private SliceSwapRound? _round;
+
+    private sealed class SliceSwapRound(SliceSwapPlan exchange, int copies, Instant started)
+    {
+        public SliceSwapPlan Exchange { get; } = exchange;
+        public Hash256 Model => Exchange.Fetches[0].Model;
+        public Instant Started { get; } = started;
+        /// <summary>Replica count of the slices to fetch, including those that other nodes are about to add.</summary>
+        public int Copies { get; set; } = copies;
+        /// <summary>The nonces of the challenges that no holder has answered with a proof yet.</summary>
+        public List<Nonce> Unproven { get; } = [];
+        public bool HasReleased { get; set; }
+    }
+
+    /// <summary>Whether a swap of local replicas for under-replicated slices is running or about to start.</summary>
+    public bool IsActive => _round is not null || _startMs is not null;
+
+    /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
+    public Hash256? Beneficiary => _round?.Model;
+
+    /// <summary>Returns the slices to release now, each with the number of replicas that must remain.</summary>
+    public IEnumerable<(ReleasableSlice Slice, int CopiesToLeave)> GetReleases() =>
+        _round is { Unproven.Count: 0 } round
+            ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
+
+    /// <summary>Starts, re-evaluates or ends a swap of replicas. Call it after every planner pass.</summary>
+    /// <param name="view">The view of that pass.</param>
+    /// <param name="isAllowed">Whether this node may release slices, and its owner wants no space back.</param>
+    /// <param name="now">The time of that pass.</param>
+    public void Update(SwarmView view, bool isAllowed, Instant now)
+    {
+        var shortages = isAllowed ? replication.Plan.Shortages : [];
+        var timings = view.Policy.Timings;
+        // A node that is about to donate, or to finish a fetch, must get the chance to make this unnecessary.
+        _startMs = shortages.IsEmpty ? null
+            : _startMs ?? now.MonotonicMs + timings.ReleaseWaitMs + random.NextBelow(timings.ReleaseStepMs);
+        if (_round is { HasReleased: true } fetching) ReviewFetches(fetching, timings, now);
+        else if (_round is { } releasing) ReviewReleases(releasing, view, shortages, now);
+        else if (now.MonotonicMs >= _startMs) Start(view, shortages, now);
+    }
+
+    /// <summary>Records whether a node proved that it stores a slice to fetch. Ignores unrelated challenges.</summary>
+    public void OnProofReceived(CoreInput.PossessionChallengeEnded proof, TimingProfile timings, Instant now)
+    {
+        if (_round is not { } round || !round.Unproven.Contains(proof.Nonce)) return;
+        if (proof.Outcome == StorageChallengeOutcome.Proven) round.Unproven.Remove(proof.Nonce);
+        else End(round, retryInMs: timings.IntentTtlMs, now);
+    }
+
+    /// <summary>Reserves the space freed by a deleted replica for the under-replicated slices to fetch.</summary>
+    public void OnReleased()
+    {
+        if (_round is not { } round) return;
+        round.HasReleased = true;
+        replication.RoomMadeFor = (round.Model, SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice)));
+    }
+
+    private void Start(SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
+    {
+        foreach (var (model, _) in _retryMs.Where(retry => retry.Value <= now.MonotonicMs).ToList())
+            _retryMs.Remove(model);
+        var reader = new DeletionSafetyFactsReader(view, self, now);
+        var spare = SliceSwapPlan.ListSpare(view, replication, reader);
+        var mostCopies = spare.Count == 0 ? 0 : spare[0].Others;
+        foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
+            .GroupBy(s => (s.Copies, s.Model)).OrderBy(group => group.Key))
+        {
+            var sources = group.OrderBy(s => s.Slice).Take(SliceSwapPlan.MaxSlices)
+                .Select(s => (Slice: s, Holders: reader.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
+                .Where(source => !source.Holders.IsEmpty).ToList();
+            if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
+                || SliceSwapPlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
+                    is not { } exchange) continue;
+            _round = new SliceSwapRound(exchange, copies, now);
+            foreach (var (slice, holders) in sources.Take(exchange.Fetches.Length))
+                Challenge(_round, slice, holders[(int)random.NextBelow(holders.Length)].Node, view.Policy.Timings);
+            return;
+        }
+        // Nothing can be exchanged, which may last for years, so do not search on every pass.
+        _startMs = now.MonotonicMs + view.Policy.Timings.ReleaseStepMs;
+    }
+
+    private void Challenge(SliceSwapRound round, SliceAwaitingSpace slice, NodeId holder, TimingProfile timings)
+    {
+        var nonce = Nonce.Derive(secret.Span, round.Started.UnixMs, slice.Model, slice.Slice, holder);
+        round.Unproven.Add(nonce);
+        outbox.Add(new CoreOutput.PossessionChallengeRequest(
+            holder, slice.Model, slice.Slice, nonce, timings.ProofValidityMs));
+    }
+
+    private void ReviewReleases(
+        SliceSwapRound round, SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
+    {
+        var slices = SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice));
+        var left = shortages.Where(s => s.Model == round.Model && slices.Contains(s.Slice)).ToList();
+        if (HasExpired(round, view.Policy.Timings, now) || left.Count < slices.Count
+            || CountCopies(view, round.Model, left.Max(s => s.Copies), round.Started.UnixMs) is not { } copies)
+            End(round, retryInMs: 0, now);
+        else round.Copies = copies;
+    }
+
+    private void ReviewFetches(SliceSwapRound round, TimingProfile timings, Instant now)
+    {
+        var slices = round.Exchange.Fetches.Select(slice => slice.Slice).ToList();
+        var held = slices.Count(replication.GetReleasable(round.Model).Contains);
+        if (held < slices.Count && (!HasExpired(round, timings, now)
+            || slices.Exists(replication.FetchingSlices.GetValueOrDefault(round.Model, SliceSet.Empty).Contains)))
+            return;
+        // If releasing gained nothing, the cause may be local, such as files that share their blocks.
+        if (held == 0) _startMs = now.MonotonicMs + timings.SurplusMs;
+        End(round, retryInMs: held == 0 ? timings.SurplusMs : 0, now);
+    }
+
+    private static bool HasExpired(SliceSwapRound round, TimingProfile timings, Instant now) =>
+        now.MonotonicMs - round.Started.MonotonicMs > timings.IntentTtlMs;
+
+    private void End(SliceSwapRound round, long retryInMs, Instant now)
+    {
+        if (retryInMs > 0) _retryMs[round.Model] = now.MonotonicMs + retryInMs;
+        (_round, replication.RoomMadeFor) = (null, null);
+    }
+
+    /// <summary>
+    /// Returns <paramref name="copies"/> plus the number of nodes that started freeing space for the model before this
+    /// node; null if that meets the model's target. Without this, all nodes would delete replicas at once, and other
+    /// models could end up with fewer replicas than this one.
+    /// </summary>
+    private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
+    {
+        var tickets = view.Watched.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
+            .Select(intent => intent.Ticket).ToList();
+        var own = tickets.Where(ticket => ticket.Node == self && ticket.IssuedMs >= roundStartedMs)
+            .DefaultIfEmpty(new ReplicaDeletionTicket(long.MaxValue, self)).Min();
+        copies += tickets.Where(ticket => ticket.Node != self && ticket.CompareTo(own) < 0)
+            .DistinctBy(ticket => ticket.Node).Count();
+        return copies < view.Find(model)?.GetTarget(view.Policy) ? copies : null;
+    }
+}

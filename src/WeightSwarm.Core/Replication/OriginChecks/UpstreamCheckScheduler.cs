@@ -1,0 +1,147 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.OriginChecks;
+
+/// <summary>
+/// A task for one model's download URL. If <c>IsCheck</c>, checks that the URL still works; otherwise republishes the
+/// last result before it expires. <c>Own</c> is this node's last published result, or null.
+/// </summary>
+public sealed record UpstreamCheckTask(
+    ModelReplicationSnapshot Model, UpstreamLocation Place, UpstreamCheckResult? Own, bool IsCheck);
+
+/// <summary>
+/// Schedules this node's checks that its models' download URLs still work. Nodes that store a model are ranked, and
+/// each checks it unless three higher-ranked ones already report on it. A node thus takes over from one that is offline
+/// or cannot check. The time of the last check is in the published report, so it survives a restart.
+/// </summary>
+public sealed class UpstreamCheckScheduler
+{
+    private readonly SortedDictionary<Hash256, ModelCheckSchedule> _watches = [];
+
+    /// <summary>When to check one stored model's download URL, with cached values that are slow to compute.</summary>
+    private sealed class ModelCheckSchedule(Hash256 score)
+    {
+        /// <summary>This node's rank among the model's holders; see <see cref="UpstreamStatusVerdict"/>.</summary>
+        public Hash256 Score => score;
+        /// <summary>Whether the model has a download URL, cached for this catalogue entry and policy.</summary>
+        public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
+        /// <summary>The earliest time (monotonic) of the next check; null for no limit.</summary>
+        public long? NotBeforeMs { get; set; }
+        /// <summary>When (monotonic) this run last published a report; null if it has not.</summary>
+        public long? ReportedMs { get; set; }
+    }
+
+    /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
+    public UpstreamCheckTask? TakeNextTask(SwarmView view, Instant now)
+    {
+        var (first, firstMs, isCheck) = ((ModelReplicationSnapshot?)null, now.MonotonicMs + 1, false);
+        var held = 0;
+        foreach (var model in view.Watched)
+        {
+            if (!IsHeld(view, model)) continue;
+            held++;
+            if (FindWatch(view, model) is not { } watch) continue;
+            var own = FindOwnResult(view, model);
+            var checkMs = GetCheckDueMs(view, model, watch, own, now);
+            var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(watch, view.Policy.Timings));
+            if (dueMs < firstMs) (first, firstMs, isCheck) = (model, dueMs, checkMs <= now.MonotonicMs);
+        }
+        // Every held model has a watch, so any others belong to models that were released or withdrawn.
+        if (_watches.Count > held) ForgetUnheld(view);
+        if (first is null) return null;
+        var taken = _watches[first.Entry.ModelId];
+        taken.ReportedMs = now.MonotonicMs;
+        if (isCheck) taken.NotBeforeMs = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
+        return new UpstreamCheckTask(
+            first, UpstreamLocation.FromEntry(first.Entry, view.Policy)!, FindOwnResult(view, first), isCheck);
+    }
+
+    /// <summary>
+    /// Handles the result of checking a model's origin URL and returns the finding to publish, or null.
+    /// <paramref name="state"/> is <see cref="DownloadOriginState.Unknown"/> if this node could not perform the check.
+    /// </summary>
+    public UpstreamCheckResult? OnChecked(
+        UpstreamCheckTask task, DownloadOriginState state, string detail, TimingProfile timings, Instant now)
+    {
+        // An unreachable origin does not override an earlier finding such as a deletion.
+        if (state == DownloadOriginState.Unknown || state == DownloadOriginState.Unreachable && task.Own?.State > state)
+        {
+            if (_watches.TryGetValue(task.Model.Entry.ModelId, out var watch))
+                watch.NotBeforeMs = now.MonotonicMs + GetRetryDelayMs(timings);
+            return task.Own;
+        }
+        var before = task.Own?.State == state ? task.Own : task.Model.Origin.Verdict;
+        var sinceMs = before?.State == state ? Math.Min(before.SinceMs, now.UnixMs) : now.UnixMs;
+        return new UpstreamCheckResult(state, detail, sinceMs, now.UnixMs);
+    }
+
+    private void ForgetUnheld(SwarmView view)
+    {
+        var held = view.Watched.Where(model => IsHeld(view, model)).Select(model => model.Entry.ModelId);
+        foreach (var id in _watches.Keys.Except(held).ToList()) _watches.Remove(id);
+    }
+
+    /// <summary>Returns a model's URL check schedule, or resets it and returns null if no check is needed.</summary>
+    private ModelCheckSchedule? FindWatch(SwarmView view, ModelReplicationSnapshot model)
+    {
+        var (entry, watchers) = (model.Entry, model.Origin.Watchers);
+        if (!_watches.TryGetValue(entry.ModelId, out var watch))
+            _watches[entry.ModelId] = watch =
+                new ModelCheckSchedule(UpstreamStatusVerdict.ComputeScore(entry.ModelId, view.Self));
+        if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))
+            watch.Origin = (entry, view.Policy, UpstreamLocation.FromEntry(entry, view.Policy) is not null);
+        if (watch.Origin.Exists && (watchers.Length < UpstreamStatusVerdict.MaxWatchers
+            || FindOwnResult(view, model) is not null
+            || watch.Score.CompareTo(UpstreamStatusVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
+            return watch;
+        watch.NotBeforeMs = watch.ReportedMs = null;
+        return null;
+    }
+
+    private static bool IsHeld(SwarmView view, ModelReplicationSnapshot model)
+    {
+        foreach (var holder in model.Holders)
+            if (holder.Node == view.Self)
+                return !holder.Verified.IsEmpty;
+        return false;
+    }
+
+    private static UpstreamCheckResult? FindOwnResult(SwarmView view, ModelReplicationSnapshot model)
+    {
+        foreach (var watcher in model.Origin.Watchers)
+            if (watcher.Node == view.Self)
+                return watcher.Finding;
+        return null;
+    }
+
+    private static long GetCheckDueMs(
+        SwarmView view, ModelReplicationSnapshot model, ModelCheckSchedule watch, UpstreamCheckResult? own, Instant now)
+    {
+        var (id, timings) = (model.Entry.ModelId, view.Policy.Timings);
+        if (own is null && watch.NotBeforeMs is { } turnMs) return turnMs;
+        var random = new SplitMix64(watch.Score.Prefix ^ (ulong)(own?.CheckedMs ?? 0));
+        if (own is null)
+        {
+            var place = model.Holders.Count(
+                holder => UpstreamStatusVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
+            watch.NotBeforeMs = now.MonotonicMs + place * timings.OriginStepMs + random.NextBelow(timings.OriginStepMs);
+            return watch.NotBeforeMs.Value;
+        }
+        var isContradicted = model.Origin.Watchers.Any(
+            other => other.Finding.State != own.State && other.Finding.SinceMs > own.CheckedMs);
+        var periodMs = isContradicted ? timings.OriginStepMs
+            : own.State == DownloadOriginState.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
+        // Jitter by a seventh either way, so that models added together are not always checked together.
+        var dueUnixMs = own.CheckedMs + periodMs * 6 / 7 + random.NextBelow(periodMs * 2 / 7);
+        return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, watch.NotBeforeMs ?? long.MinValue);
+    }
+
+    // The view does not show the remaining lease of an earlier run's report, so republish it now.
+    private static long GetReportDueMs(ModelCheckSchedule watch, TimingProfile timings) =>
+        watch.ReportedMs + timings.LeaseTtlMs / 2 ?? long.MinValue;
+
+    private static long GetRetryDelayMs(TimingProfile timings) => timings.OriginCheckMs / 7;
+}

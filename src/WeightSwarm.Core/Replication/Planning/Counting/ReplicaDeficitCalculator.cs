@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>The replica counts of one model slice that determine how many more replicas it needs.</summary>
+/// <param name="Target">Target number of replicas (N).</param>
+/// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
+/// <param name="Recent">Counted replicas seen within the recent window (R).</param>
+/// <param name="Online">Counted replicas seen within the online window (O).</param>
+/// <param name="Claims">Valid claims (P).</param>
+/// <param name="StayingDurable">Durable replicas whose holder is not draining.</param>
+/// <param name="StayingRecent">Recent replicas whose holder is not draining.</param>
+internal readonly record struct ReplicaCounts(
+    int Target, int Durable, int Recent, int Online, int Claims, int StayingDurable, int StayingRecent)
+{
+    /// <summary>Number of recently seen replicas that are offline because of a correlated failure.</summary>
+    public int Correlated { get; init; }
+
+    /// <summary>Number of recently seen replicas that are not affected by a correlated failure.</summary>
+    public int Reliable => Recent - Correlated;
+}
+
+/// <summary>
+/// Computes how many additional replicas a model slice needs, and how urgently. <para> An offline node is usually only
+/// switched off, so its replica counts for days (D). The fewer replicas remain, the riskier it is to wait, so a repair
+/// starts earlier if fewer than about half were seen in the last day (R) or hardly any are reachable (O). This combines
+/// the low traffic of a long grace period with the low loss rate of a short one: </para> <code>need = max(0, N - D - P,
+/// ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code> <para>There are three refinements:</para>
+/// <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)", so that one online replica satisfies N =
+/// 1. With all replicas online, the need is then max(0, N - D - P) for every N. If none is on a draining node, it never
+/// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining nodes, so the
+/// need is one higher until a replacement is verified.</item> <item>"R &lt;= 2" and the urgency class use R - S, where
+/// S is the number of replicas affected by a correlated failure (<see cref="CorrelatedFailureDetector"/>). Otherwise
+/// they would count as recent for a day, during which the last replica could fail too. This adds at most one replica,
+/// and none if two are reachable.</item> </list>
+/// </summary>
+internal static class ReplicaDeficitCalculator
+{
+    /// <summary>Returns the number of additional replicas needed, at least 0.</summary>
+    public static int ComputeNeed(ReplicaCounts c)
+    {
+        var durable = c.Target - c.StayingDurable - c.Claims;
+        var recent = (c.Target + 2) / 2 - c.StayingRecent - c.Claims;
+        var online = HasTooFewOnline(c) && c.Claims == 0 ? 1 : 0;
+        return Math.Max(0, Math.Max(Math.Max(durable, recent), online));
+    }
+
+    private static bool HasTooFewOnline(ReplicaCounts c) =>
+        c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
+
+    public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
+
+    /// <summary>
+    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch
+    /// announcements, because their lifetime depends on the urgency.
+    /// </summary>
+    public static RepairUrgency GetClass(int target, int recent) =>
+        recent <= 1 ? RepairUrgency.U0
+        : recent == 2 || 3 * recent < target ? RepairUrgency.U1
+        : RepairUrgency.U2;
+
+    /// <summary>
+    /// Returns a model slice's repair urgency, or none if no replica is needed. If there are enough replicas but some
+    /// share a failure domain, the urgency is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in
+    /// any failure domain that are not being removed or offline beyond the grace period.
+    /// </summary>
+    public static RepairUrgency GetUrgency(ReplicaCounts counts, int need, int physical)
+    {
+        if (need == 0) return RepairUrgency.None;
+        var urgency = GetClass(counts);
+        return urgency == RepairUrgency.U2 && physical >= counts.Target ? RepairUrgency.U3 : urgency;
+    }
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>
+/// Consecutive slices of a model that have the same size and are on the same nodes, so their replicas need counting
+/// only once. A model stored only as complete copies has few such runs, however large it is.
+/// </summary>
+/// <param name="First">The first slice.</param>
+/// <param name="Count">The number of slices, at least 1.</param>
+public readonly record struct UniformSliceRange(int First, int Count)
+{
+    /// <summary>Splits a model into ordered runs; one per slice while any node is fetching the model.</summary>
+    public static IEnumerable<UniformSliceRange> Split(ModelReplicationSnapshot model, SwarmView view)
+    {
+        for (int first = 0, end = 1; first < model.Entry.Slices; first = end++)
+        {
+            while (end < model.Entry.Slices && model.Claims.IsEmpty && IsLikePrevious(model, end, view)) end++;
+            yield return new UniformSliceRange(first, end - first);
+        }
+    }
+
+    /// <summary>Whether any slice of this run is in a set.</summary>
+    public bool Overlaps(SliceSet slices)
+    {
+        for (var slice = First; slice < First + Count; slice++)
+            if (slices.Contains(slice))
+                return true;
+        return false;
+    }
+
+    private static bool IsLikePrevious(ModelReplicationSnapshot model, int slice, SwarmView view)
+    {
+        if (model.Entry.SliceLeaves[slice] != model.Entry.SliceLeaves[slice - 1]) return false;
+        foreach (var holder in model.Holders)
+            if (Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash) || Differs(holder.Away)
+                || !view.FailedAudits.IsEmpty && (HasFailed(holder, slice) || HasFailed(holder, slice - 1)))
+                return false;
+        return true;
+
+        bool Differs(SliceSet slices) => slices.Contains(slice) != slices.Contains(slice - 1);
+
+        bool HasFailed(ModelSlicesOnNode holder, int at) =>
+            view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, at));
+    }
+}

@@ -1,0 +1,54 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>Computes how much more donated space a network needs for every model to reach its target.</summary>
+public static class SpaceShortfallCalculator
+{
+    /// <summary>
+    /// Returns a lower bound in bytes; 0 if the missing replicas fit. Slices without a holder need no space.
+    /// </summary>
+    /// <param name="view">The network. Only the models that this node tracks are counted.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="justAdded">A model that this node holds whole, although the view may not show that yet.</param>
+    public static long Compute(SwarmView view, Instant now, Hash256? justAdded = null)
+    {
+        var counter = new SliceReplicaCounter(view, now);
+        var nodes = counter.Nodes;
+        var room = Enumerable.Range(0, nodes.Count).Select(node => GetMostFreeBytes(nodes, node)).ToArray();
+        var usable = new long[nodes.Count];
+        var (missing, unplaceable) = (0L, 0L);
+        foreach (var model in view.Watched)
+            foreach (var (slice, slices) in UniformSliceRange.Split(model, view))
+            {
+                var tally = counter.TallySlice(model, slice);
+                var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
+                var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
+                if (need <= 0 || tally.Holders == 0 && !isUnlisted) continue;
+                var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
+                for (var node = 0; node < nodes.Count; node++)
+                {
+                    if (isUnlisted && node == nodes.Self || room[node] < bytes || !MayStore(nodes, node, model.Entry))
+                        continue;
+                    usable[node] = Math.Min(room[node], usable[node] + slices * bytes);
+                    takers++;
+                }
+                missing += need * bytes * slices;
+                unplaceable += Math.Max(0, need - takers) * bytes * slices;
+            }
+        return Math.Max(unplaceable, missing - usable.Sum());
+    }
+
+    // A donor that is off for the night still has its space, and published free space is rounded down.
+    private static long GetMostFreeBytes(PlannerNodeTable nodes, int node) =>
+        nodes.Presences[node] <= NodeOnlineStatus.Recent
+        && nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member
+            ? SizeQuantiser.GetUpperBound(member.FreeBytes) : 0;
+
+    private static bool MayStore(PlannerNodeTable nodes, int node, Entry model) =>
+        !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
+        && !nodes.Declines.IsDeclined(node, model);
+}

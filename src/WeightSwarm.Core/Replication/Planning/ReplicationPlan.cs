@@ -1,0 +1,22 @@
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning;
+
+/// <summary>The decisions of one planner pass, most urgent first. A plan can be printed or carried out.</summary>
+/// <param name="ViewVersion">Version of the view from which the plan was made.</param>
+/// <param name="Epoch">The epoch of the scores.</param>
+/// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
+public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
+{
+    /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
+    public ImmutableArray<FetchProgressCheck> ClaimChecks { get; init; } = [];
+
+    /// <summary>The monotonic time at which this node may next fetch a slice to complete a copy, or null.</summary>
+    public long? ConsolidationDueMs { get; init; }
+
+    /// <summary>Under-replicated slices that fit on no node; empty unless the policy allows replica swaps.</summary>
+    internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
+
+    /// <summary>A plan with no steps.</summary>
+    public static ReplicationPlan Empty { get; } = new(0, 0, []);
+}

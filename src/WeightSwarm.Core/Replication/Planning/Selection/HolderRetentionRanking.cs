@@ -1,0 +1,90 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Ranks the nodes that store a model, to decide which complete their copy and which delete surplus slices. With a
+/// replica target of N, up to N "keepers" rank first: nodes in distinct failure domains that have the complete model or
+/// space for the rest, most slices first. Only keepers complete their copy, and only nodes ranked below N others delete
+/// surplus slices. Fetching raises a node's rank and deleting lowers it, so neither undoes the other.
+/// </summary>
+internal sealed class HolderRetentionRanking
+{
+    private readonly List<NodeId> _order = [];
+    private readonly SortedSet<NodeId> _whole = [];
+    private readonly int _keepers;
+
+    private sealed record Holder(ModelSlicesOnNode Holding, NetworkMemberSnapshot Node, int Slices, ulong Score);
+
+    public HolderRetentionRanking(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    {
+        var target = model.GetTarget(view.Policy);
+        var domains = new SortedSet<string>(StringComparer.Ordinal);
+        List<Holder> others = [];
+        var onProbation = 0;
+        foreach (var holder in Sort(view, model, now))
+        {
+            if (holder.Slices == model.Entry.Slices) _whole.Add(holder.Node.Id);
+            var isYoung = holder.Node.IsOnProbation(now);
+            if (_keepers < target && (!isYoung || onProbation < target / 3) && MayKeepAll(holder, view, model)
+                && TryOccupy(holder))
+            {
+                _order.Add(holder.Node.Id);
+                _keepers++;
+                if (isYoung) onProbation++;
+            }
+            else others.Add(holder);
+        }
+        // A holder that shares a failure domain with a better one adds no safety, so it comes last.
+        var duplicates = others.Where(holder => !TryOccupy(holder)).ToList();
+        _order.AddRange(others.Except(duplicates).Concat(duplicates).Select(holder => holder.Node.Id));
+
+        bool TryOccupy(Holder holder)
+        {
+            var own = view.Policy.Domains == FailureDomainRule.Subnet ? FailureDomains.FromNode(holder.Node) : [];
+            if (own.Any(domains.Contains)) return false;
+            domains.UnionWith(own);
+            return true;
+        }
+    }
+
+    /// <summary>Whether a node is one of those that should hold the whole model.</summary>
+    public bool IsKeeper(NodeId node) => GetRank(node) < _keepers;
+
+    /// <summary>Whether a node holds only a part of the model, and is not going to complete it.</summary>
+    public bool IsFragment(NodeId node) => _order.Contains(node) && !IsKeeper(node) && !_whole.Contains(node);
+
+    /// <summary>Returns a node's zero-based rank. Nodes whose replicas do not count share the last rank.</summary>
+    public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
+
+    private static IEnumerable<Holder> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    {
+        var digest = PlacementOrder.ComputeDigest(view.EpochSalt, model.Entry);
+        List<Holder> holders = [];
+        foreach (var holding in model.Holders)
+            if (view.Nodes.TryGetValue(holding.Node, out var node) && !holding.Verified.IsEmpty && !node.Draining
+                && (node.Id == view.Self || node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs))
+                holders.Add(new Holder(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
+                    digest, RendezvousHashing.ComputeNodeDigest(node.Id),
+                    RendezvousHashing.GetWeight(node.DonatedBytes))));
+        // An owner's own files are never trimmed, so no other holder should wait for that.
+        return holders.OrderByDescending(h => h.Slices).ThenByDescending(h => h.Holding.InPlace).ThenBy(h => h.Score)
+            .ThenBy(h => h.Node.Id);
+    }
+
+    private static bool MayKeepAll(Holder holder, SwarmView view, ModelReplicationSnapshot model)
+    {
+        if (!holder.Holding.Releasing.IsEmpty) return false;
+        if (holder.Slices == model.Entry.Slices) return true;
+        var missingBytes = HeldModelPortion.GetBytes(
+            model.Entry, Enumerable.Range(0, model.Entry.Slices).Except(holder.Holding.Verified.Slices));
+        // With an exact test, rounding could cost a keeper its place halfway, and it would trim what it has fetched.
+        return HeldModelPortion.MayFit(missingBytes, holder.Node.FreeBytes) && !holder.Holding.InPlace
+            && !holder.Node.AcceptsNothingNew && holder.Node.Declines.FindMatchingRule(model.Entry) is null;
+    }
+}

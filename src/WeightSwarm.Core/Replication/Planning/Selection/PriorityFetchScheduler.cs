@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Plans the fetches that start regardless of this node's rank: slices of pinned models, and slices for which it has
+/// deleted other replicas. They get free space before any repair. An instance serves one planner pass.
+/// </summary>
+internal sealed class PriorityFetchScheduler(
+    LocalPlannerInput own, FetchAnnouncementBudget budget, TimingProfile timings)
+{
+    private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
+
+    /// <summary>Bytes reserved for the slices added to this scheduler, which other fetches must leave free.</summary>
+    public long ReservedBytes { get; private set; }
+
+    /// <summary>Adds a slice that this node must store, but neither has nor is fetching.</summary>
+    /// <param name="model">The slice's model.</param>
+    /// <param name="slice">The slice's index.</param>
+    /// <param name="urgency">The urgency of the slice's deficit, if it has one.</param>
+    /// <param name="score">The rendezvous score that this node would announce when fetching the slice.</param>
+    /// <param name="obstacle">Why this node cannot fetch the slice, free space aside; null if it can.</param>
+    public void Add(Entry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
+    {
+        var bytes = model.GetSliceBytes(slice);
+        if (obstacle is null && own.FreeBytesByModel.GetValueOrDefault(model.ModelId, long.MaxValue) < bytes)
+            obstacle = "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+        if (obstacle is null) ReservedBytes += bytes;
+        var step = new ReplicationPlanStep(
+            obstacle is null ? ReplicationPlanAction.Take : ReplicationPlanAction.Blocked, model.ModelId, slice,
+            urgency < RepairUrgency.U2 ? urgency : RepairUrgency.U2, bytes, score, 0, obstacle ?? "");
+        _missing.Add((step, own.Pinned.Contains(model.ModelId)));
+    }
+
+    /// <summary>Returns a plan step per added slice. Add all running fetches to the fetch budget first.</summary>
+    public List<ReplicationPlanStep> Decide()
+    {
+        var freeBytes = own.FreeBytes;
+        var steps = new List<ReplicationPlanStep>(_missing.Count);
+        foreach (var (wanted, isPinned) in _missing)
+        {
+            var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, freeBytes) : wanted;
+            if (step.Action == ReplicationPlanAction.Take) freeBytes -= step.Bytes;
+            var purpose = isPinned ? "pinned on this node" : "this node has made room for it";
+            steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
+        }
+        return steps;
+    }
+
+    private ReplicationPlanStep Decide(ReplicationPlanStep take, long freeBytes)
+    {
+        if (freeBytes < take.Bytes)
+            return take with
+            {
+                Action = ReplicationPlanAction.Blocked,
+                Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(freeBytes)} free",
+            };
+        var wait = own.HoldReason ?? (budget.TryOpen(take.Bytes, take.Urgency) ? null
+            : $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
+        return wait is null ? take
+            : take with { Action = ReplicationPlanAction.Wait, DueInMs = timings.PlanMs, Reason = wait };
+    }
+}

@@ -1,0 +1,17 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// A slice that needs a replica, has a source, and that this node could store if it had space. No other node has space
+/// for it either. <c>Copies</c> counts the replicas that exist or are being fetched.
+/// </summary>
+internal sealed record SliceAwaitingSpace(Hash256 Model, int Slice, long Bytes, int Copies)
+{
+    /// <summary>Creates an instance for an under-replicated slice; null if lack of space is not the cause.</summary>
+    public static SliceAwaitingSpace? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
+        // A new donor is not a candidate during its probation, but shows up as a worker once it is copying.
+        deficit is { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }
+        && own.FreeBytes < deficit.Bytes && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
+            ? new SliceAwaitingSpace(deficit.Model.ModelId, deficit.Slice, deficit.Bytes, deficit.Copies) : null;
+}

@@ -1,0 +1,114 @@
+using Grpc.Core;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
+internal sealed class AdoptLocalModelsHandler(
+    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy,
+    SwarmCoreWorkQueue inbox, DownloadJobManager jobs, StateFolder state, Clock clock)
+{
+    public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
+    {
+        var catalogue = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
+        var models = request.Models.Select(ToFoundModel).ToList();
+        var statuses = await survey.RunAsync(models, cancellation);
+        // The command does not adopt these again, and they may have been adopted without their setup.
+        foreach (var (model, status) in request.Models.Zip(statuses))
+            if (model.OllamaSetup is { } setup && status.Sharing is SharingStatus.Shared or SharingStatus.Proposed)
+                SavedOllamaSettings.Save(state, setup);
+        var access = await privacy.CheckAsync(
+            [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], NeedsLicence,
+            request, cancellation);
+        var sandbox = ServiceSandbox.Detect();
+        var reply = new SurveyReply { PrivateNetwork = await inbox.IsPrivateAsync(cancellation) };
+        reply.Models.AddRange(
+            statuses.Select(
+                (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), access[i])));
+        return reply;
+
+        // Files that differ from their catalogued commit may be damaged, and a licence would make them a new revision.
+        bool NeedsLicence(DiscoveredModel model) => request.WantsLicences && model.Licence.Length == 0
+            && !catalogue.Any(listed => listed.Entry.Model == model.Name
+                && GitCommitProofVerifier.GetCommitId(listed.Entry.Revision)
+                    == GitCommitProofVerifier.GetCommitId(model.Revision));
+    }
+
+    public async Task AdoptAsync(
+        AdoptRequest request, UnixUser caller, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        var model = ToFoundModel(request.Model);
+        if (ExplainUnreadable(ServiceSandbox.Detect(), request.Model) is { } reason)
+            throw ControlException.NotReadable(reason);
+        await AddModelProgressStream.RunAsync(
+            responseStream, inbox, jobs, clock,
+            async (progress, phase) =>
+            {
+                var result = await adopter.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation);
+                if (request.Model.OllamaSetup is { } setup) SavedOllamaSettings.Save(state, setup);
+                return result;
+            },
+            cancellation);
+    }
+
+    /// <summary>
+    /// Explains why the service cannot read a model. The suggested fix covers the whole cache folder that contains it,
+    /// because later models will be stored there too.
+    /// </summary>
+    private static string? ExplainUnreadable(ServiceSandbox sandbox, FoundModelInfo model) =>
+        model.Files.Select(file => file.Place).DefaultIfEmpty(model.Path).Select(sandbox.ExplainNotReadable)
+            .FirstOrDefault(reason => reason is not null) is { } first
+            ? sandbox.ExplainNotReadable(model.Store) ?? first : null;
+
+    private static DiscoveredModel ToFoundModel(FoundModelInfo model)
+    {
+        foreach (var path in model.Files.Select(file => file.Place).Append(model.Path))
+            if (!Path.IsPathRooted(path))
+                throw ControlException.Usage("bad-path", $"'{path}' is not an absolute path");
+        foreach (var file in model.Files)
+            if (ModelPath.Validate(file.Path) is { } fault)
+                throw ControlException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
+        return new DiscoveredModel
+        {
+            Store = new ToolCacheFolder("", model.Store),
+            Name = model.Name,
+            Revision = model.Revision,
+            Licence = model.Licence,
+            Source = model.Source,
+            Path = model.Path,
+            Tags = [.. model.Tags],
+            IsPlain = model.Plain,
+            IsCompleteCommit = model.WholeCommit,
+            Files =
+            [
+                .. model.Files.Select(
+                    file => new DiscoveredModelFile(file.Path, file.Place, (long)file.Bytes, file.Sha256)),
+            ],
+        };
+    }
+
+    private static StandingInfo MapStatus(
+        DiscoveredModelStatus status, string? unreadable, ModelPrivacyResult access) =>
+        new()
+        {
+            PrivateReason = access.PrivateReason,
+            Licence = access.Licence,
+            Standing = status.Sharing.ToString().ToLowerInvariant(),
+            Copies = (uint)status.Copies,
+            TargetCopies = (uint)status.Target,
+            Model = status.Entry?.Model ?? "",
+            Revision = status.Entry?.Revision ?? "",
+            InfoHashV2 = status.Entry?.ModelId.ToString() ?? "",
+            IsPart = status.IsPartial,
+            IsTooSmall = status.IsTooSmall,
+            Unreadable = unreadable ?? "",
+        };
+}

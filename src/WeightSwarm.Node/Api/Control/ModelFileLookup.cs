@@ -1,0 +1,154 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Finds the model for a command that reads its files. Unlike <see cref="ModelLookup"/>, used by commands that change a
+/// model, it resolves an ambiguous name: it prefers the main branch and the entry that has the requested files.
+/// </summary>
+internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
+{
+    /// <summary>
+    /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
+    /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
+    /// </summary>
+    /// <exception cref="ControlException">No model or several match, or a file list is unavailable.</exception>
+    public async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+        string name, IEnumerable<string> patterns, CancellationToken cancellation)
+    {
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        ImmutableArray<FileGlob> globs = [.. patterns.Select(pattern => new FileGlob(pattern))];
+        var (reference, tag) = ModelReference.Parse(name).SplitTag();
+        var found = ModelLookup.FindAll(swarm, store, name);
+        var isOllamaTag = tag.Length > 0 && !found.IsEmpty;
+        if (found.IsEmpty && tag.Length > 0) found = ModelLookup.FindAll(swarm, store, reference.Format());
+        if (found.IsEmpty) return (ModelLookup.FindEntry(swarm, store, name), globs);
+
+        var isMain = GitRef.Shorten(reference.Revision) == GitRef.Main;
+        var preferred = isMain || reference.Revision.Length == 0
+            ? PreferMain(swarm, found, orLatest: isMain || isOllamaTag) : found;
+        // Ollama stores several tags with the same content as one model.
+        if (isOllamaTag || tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0))
+            tag = "";
+        if (tag.Length == 0 && globs.IsEmpty) return (ModelLookup.GetSingle(name, preferred, []), globs);
+
+        // Quantisations that were added one by one may belong to different commits of the main branch.
+        var earlier = ListFormerMains(reference.Revision.Length == 0 ? found.RemoveRange(preferred)
+            : isMain ? ModelLookup.FindAll(swarm, store, reference.Name)
+                .RemoveAll(entry => preferred.Contains(entry) || entry.Aliases.FindRef(GitRef.Main) is null)
+            : []);
+        if (tag.Length == 0 && preferred is [var only] && earlier.Count == 0) return (only, globs);
+        var (entries, paths) = await FindRevisionAsync(
+            name, [preferred, .. earlier], tag, globs, revision => ReadPathsAsync(revision, cancellation));
+        return Choose(name, entries, paths, tag, globs);
+    }
+
+    /// <summary>
+    /// Groups catalogue entries by commit, most recent head of main first, and drops commits of other branches, tags
+    /// and pull requests. Entries without a Git ref cannot be ordered, and form one last group.
+    /// </summary>
+    internal static List<ImmutableArray<Entry>> ListFormerMains(ImmutableArray<Entry> entries)
+    {
+        var groups = new List<ImmutableArray<Entry>>();
+        while (ModelReferenceResolver.FindByRef(entries, GitRef.Main) is { IsEmpty: false } latest)
+        {
+            groups.Add(latest);
+            entries = entries.RemoveRange(latest);
+        }
+
+        var unnamed = entries.RemoveAll(
+            entry => ModelReferenceResolver.SelectSameRevision(entries, entry).Any(same => !same.Aliases.Refs.IsEmpty));
+        return unnamed.IsEmpty ? groups : [.. groups, unnamed];
+    }
+
+    /// <summary>
+    /// Returns the first revision that has the quantisation, or a file for every pattern. A pattern that matches
+    /// nothing in any revision is ignored, as it is for a single model.
+    /// </summary>
+    /// <exception cref="ControlException">Nothing matches, no single revision has all the matches, or a file list is
+    /// unavailable.</exception>
+    internal static async Task<(ImmutableArray<Entry> Entries, ILookup<Hash256, string> Paths)> FindRevisionAsync(
+        string name, List<ImmutableArray<Entry>> revisions, string tag, ImmutableArray<FileGlob> globs,
+        Func<ImmutableArray<Entry>, Task<(ILookup<Hash256, string> Paths, string Problem)>> readPaths)
+    {
+        var partial = new List<(ImmutableArray<Entry> Entries, ILookup<Hash256, string> Paths, FileGlob[] Matched)>();
+        foreach (var entries in revisions)
+        {
+            var (paths, problem) = await readPaths(entries);
+            var all = paths.SelectMany(files => files).Distinct().ToList();
+            var matched = globs.Where(glob => all.Exists(path => glob.Matches(path))).ToArray();
+            if (tag.Length > 0 ? !GgufQuantisationSelector.Select(all, tag).IsEmpty : matched.Length == globs.Length)
+                return (entries, paths);
+            if (problem.Length > 0) throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem);
+            if (tag.Length == 0 && matched.Length > 0) partial.Add((entries, paths, matched));
+        }
+
+        if (partial.Count == 0) throw CreateNoFileError(revisions[0][0], tag, globs);
+        var required = partial.SelectMany(one => one.Matched).Distinct().Count();
+        var at = partial.FindIndex(one => one.Matched.Length == required);
+        return at >= 0 ? (partial[at].Entries, partial[at].Paths)
+            : throw ModelLookup.CreateAmbiguousError(name, [.. partial.SelectMany(one => one.Entries)]);
+    }
+
+    /// <summary>Keeps the matches on the main branch. If none: the newest with <c>orLatest</c>, else all.</summary>
+    private static ImmutableArray<Entry> PreferMain(SwarmSnapshot? swarm, ImmutableArray<Entry> found, bool orLatest)
+    {
+        if (found.Any(entry => entry.Model != found[0].Model)) return found;
+        // The branch may be recorded on a selection for which the complete commit was found.
+        List<Entry> revisions = [.. (swarm?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
+            .Where(entry => entry.Model == found[0].Model)];
+        ImmutableArray<Entry> main = [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
+        return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
+            found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
+    }
+
+    /// <summary>Chooses a catalogue entry that has all requested files, preferring local and smaller ones.</summary>
+    private (Entry, ImmutableArray<FileGlob>) Choose(
+        string name, ImmutableArray<Entry> entries, ILookup<Hash256, string> paths, string tag,
+        ImmutableArray<FileGlob> globs)
+    {
+        var all = paths.SelectMany(files => files).Distinct().ToList();
+        var wanted = tag.Length > 0 ? GgufQuantisationSelector.Select(all, tag)
+            : [.. all.Where(path => globs.Any(glob => glob.Matches(path)))];
+        var some = entries.RemoveAll(entry => !paths[entry.ModelId].Intersect(wanted).Any());
+        var complete = some.RemoveAll(entry => wanted.Except(paths[entry.ModelId]).Any());
+        // Selections of one commit have the same bytes under the same path, so any of them will do.
+        var chosen = complete.IsEmpty || ModelReferenceResolver.SelectSameRevision(some, some[0]).Length < some.Length
+            ? ModelLookup.GetSingle(name, some, [])
+            : complete.OrderBy(entry => store.Entries.Get(entry.ModelId) is null).ThenBy(entry => entry.Bytes).First();
+        return (chosen, !globs.IsEmpty ? globs
+            : [.. CompanionFileFinder.SelectQuantisation([.. paths[chosen.ModelId]], tag)
+                .Select(p => new FileGlob(p))]);
+    }
+
+    /// <summary>Returns the entries' file paths and, if a file list is unavailable, the reason.</summary>
+    private async Task<(ILookup<Hash256, string> Paths, string Problem)> ReadPathsAsync(
+        ImmutableArray<Entry> entries, CancellationToken cancellation)
+    {
+        var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
+        foreach (var entry in entries)
+        {
+            var holders = await inbox.QueryAsync(
+                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+            var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+            if (content is null) reason = problem;
+            else files.AddRange(content.Manifest.Files.Select(file => (entry.ModelId, file.Path)));
+        }
+
+        return (files.ToLookup(file => file.Model, file => file.Path), reason);
+    }
+
+    private static ControlException CreateNoFileError(Entry entry, string tag, ImmutableArray<FileGlob> globs) => new(
+        CommandExitCode.NotFound, "no-such-file",
+        (tag.Length > 0 ? $"the catalogue has no tag or quantisation '{tag}' of {entry.Model}"
+            : $"no file of {entry.Model} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}")
+        + $"; `weightswarm show {ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(entry))}` lists its files");
+}

@@ -1,0 +1,118 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
+internal sealed class StopSharingHandler(
+    SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
+    DonationLedger ledger, PinHandler pins)
+{
+    /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
+    public const string Reason = "not shared any more";
+
+    public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
+    {
+        await replica.ReconcileAsync().WaitAsync(cancellation);
+        var (entry, listing, view) = await inbox.QueryAsync(core =>
+        {
+            var found = ModelLookup.FindEntry(core?.Snapshot, store, request.Model, prefersCatalogue: false);
+            return (found, ModelCatalogueStatus.Find(core, found.ModelId), core?.View);
+        }, cancellation);
+        // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.
+        var deletes = request.Now || listing.IsWithdrawn;
+        var reply = Describe(store.Entries.Get(entry.ModelId) ?? entry, listing, view, deletes);
+        if (request.Preview) return reply;
+        // The rule comes first, so that the planner does not fetch the model again.
+        reply.Rule = (uint)AddRule(entry, listing);
+        reply.RuleCoversName = reply.Rule < NoLongerSharedModelStore.FirstLocalRule;
+        pins.Set(entry.ModelId, isPinned: false);
+        await replica.UnshareAsync(entry.ModelId, deletes);
+        if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
+        return reply;
+    }
+
+    /// <summary>Returns the rule that unsharing this model or another revision of it added; null if none.</summary>
+    public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
+        ?? consent.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
+
+    private static ModelDeclineRule CreateRule(Entry entry) => new() { Name = entry.Model, Reason = Reason };
+
+    /// <summary>
+    /// Adds a rule that stops this node from storing the model. Rules are normally published, which would reveal the
+    /// model's name, so the rule stays private if the model is not in the catalogue.
+    /// </summary>
+    private int AddRule(Entry entry, ModelCatalogueStatus listing)
+    {
+        if (listing.State != ModelCatalogueState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
+            || consent.TryDecline(CreateRule(entry)) is not { } rule)
+            return store.Unshared.AddWithLocalRule(entry.ModelId);
+        store.Unshared.Add(entry.ModelId, rule);
+        return rule;
+    }
+
+    private UnshareReply Describe(Entry entry, ModelCatalogueStatus listing, SwarmView? view, bool deletes)
+    {
+        var localModels = store.Models.ListFolders(entry.ModelId);
+        var donated = localModels.Where(local => !local.InPlace).ToList();
+        var hasUnknownSlices = HasUnknownSlices(entry, donated);
+        var reply = new UnshareReply
+        {
+            Name = entry.Model,
+            Revision = entry.Revision,
+            InfoHashV2 = entry.ModelId.ToString(),
+            State = ModelReplyMapper.FormatState(listing.State),
+            Folders =
+                { localModels.Where(m => m.InPlace)
+                    .Select(m => ModelSymlinkFolders.GetOwnerFolder(state, m.Key.Folder)) },
+            InDonation = donated.Count > 0 || hasUnknownSlices,
+            Deletes = deletes,
+        };
+        var slices = donated.SelectMany(local => deletes ? ListSlicesOnDisk(local) : local.Verified.Slices).ToList();
+        var size = ((uint)slices.Count, (ulong)slices.Sum(entry.GetSliceBytes));
+        if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
+        else (reply.SlicesLeft, reply.BytesLeft) = size;
+        if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.Shares(entry)
+            && view?.Find(entry.ModelId) is { IsWatched: true } model)
+        {
+            var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
+            (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
+        }
+        return reply;
+    }
+
+    /// <summary>
+    /// Whether donated folders may contain more of the model than the database lists, as after <c>--take-over</c>.
+    /// </summary>
+    private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
+        donated.Exists(local =>
+            store.Models.Marks.Has(local.Key, ModelFolderFlag.Scan)
+            || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
+        || ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away)
+            .Select(status => DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId))
+            .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
+
+    private IEnumerable<int> ListSlicesOnDisk(LocalModelFolder local) =>
+        local.Verified.Slices.Union(store.Trash.GetRestorable(local.Key).Slices)
+            .Union(store.Scrubs.ListSuspect(local.Key));
+
+    /// <summary>
+    /// Counts a model slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
+    /// </summary>
+    private static int CountOtherCopies(SwarmView view, ModelReplicationSnapshot model, int slice) =>
+        model.Holders.Count(holder =>
+        holder.Node != view.Self && holder.Verified.Contains(slice)
+        && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)
+        && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
+        && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
+}

@@ -1,0 +1,36 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>
+/// Guards every route that is not read with GET or HEAD: only a signed-in user may call it, and only with a form on
+/// this dashboard (against cross-site request forgery).
+/// </summary>
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator pass) : IHttpRouteProvider
+{
+    private const int MaxFormBytes = 16 * 1024;
+
+    public void Map(WebApplication app) => app.Use((context, next) =>
+        context.GetEndpoint() is RouteEndpoint && FindError(context.Request) is { } error
+            ? DashboardPageSender.SendAsync(context, _ => throw error) : next(context));
+
+    /// <summary>Whether a request is a small form from a page with the request's own origin.</summary>
+    public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
+        && request.HasFormContentType && request.ContentLength is <= MaxFormBytes;
+
+    /// <summary>Returns the request's origin as browsers write it. A proxy may add the default port.</summary>
+    public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
+        ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
+
+    private ControlException? FindError(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
+        : !IsOwnForm(request) ? new ControlException(CommandExitCode.Refused, "not-this-page",
+            "changes can be made only with the buttons on this dashboard")
+        : !pass.IsOwner(request) ? new ControlException(CommandExitCode.Refused, "not-let-in",
+            "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
+        : null;
+}

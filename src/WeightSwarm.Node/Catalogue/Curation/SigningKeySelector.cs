@@ -1,0 +1,57 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>A key with which this node may write to the catalogue.</summary>
+/// <param name="Author">Signs records with the key.</param>
+/// <param name="Curator">The key's permissions under the charter, or null for the founder's key, which is
+/// unrestricted.</param>
+internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator) : IDisposable
+{
+    internal NodeKey? Founder { get; init; }
+
+    /// <summary>Erases the founder's key from memory, if loaded. The daemon disposes the node's own key.</summary>
+    public void Dispose() => Founder?.Dispose();
+}
+
+/// <summary>
+/// Selects the key that signs catalogue changes: the network founder's key if this node has it, otherwise the node's
+/// own key if the network's rules allow that key to add models.
+/// </summary>
+internal sealed class SigningKeySelector(
+    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmCoreWorkQueue inbox,
+    Clock clock)
+{
+    /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
+    public async Task<CatalogueSigningKey?> FindForModelAsync(string model, CancellationToken cancellation)
+    {
+        if (network.Network is not { } id) return null;
+        if (network.IsFounder) return LoadFounder();
+        var charter = await inbox.QueryAsync(core => core?.Charter, cancellation);
+        return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
+            ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
+    }
+
+    /// <summary>Returns this node's own key, with its permissions to add models to the given network.</summary>
+    internal CatalogueSigningKey AsCurator(NetworkId id, Curator curator) =>
+        new(new RecordSigner(own, id, store.Sequence), curator);
+
+    /// <summary>Loads the founder's key. Throws <see cref="ControlException"/> if this node does not have it.</summary>
+    public CatalogueSigningKey LoadFounder()
+    {
+        if (network.Network is not { } id) throw SwarmCoreWorkQueue.NoNetwork();
+        if (!network.IsFounder) throw new ControlException(
+            CommandExitCode.Refused, "no-founder",
+            "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
+            "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
+        var founder = NodeKey.Load(state.GetFounderKeyPath(id));
+        return new CatalogueSigningKey(
+            new RecordSigner(founder, id, store.Sequence), Curator: null)
+        { Founder = founder };
+    }
+}

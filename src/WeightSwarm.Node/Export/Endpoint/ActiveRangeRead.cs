@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// An HTTP client's read of a byte range. Protects the model slices it still needs from cache eviction until disposed.
+/// </summary>
+internal sealed class ActiveRangeRead : IDisposable
+{
+    private readonly SwarmCoreWorkQueue _inbox;
+
+    public ActiveRangeRead(SwarmCoreWorkQueue inbox, ServedModelFile file, ByteRange range)
+    {
+        (_inbox, File) = (inbox, file);
+        (FirstPiece, LastPiece) = (file.GetPieceAt(range.First), file.GetPieceAt(range.Last));
+        Slices = new SliceReadRequest(Entry.ModelId, Entry.GetSliceIndex(FirstPiece), Entry.GetSliceIndex(LastPiece));
+        inbox.Post(new CoreInput.SliceReadStarted(Slices));
+    }
+
+    public ServedModelFile File { get; }
+
+    public Entry Entry => File.Content.Entry;
+
+    public int FirstPiece { get; }
+
+    public int LastPiece { get; }
+
+    /// <summary>The slices that the read still needs.</summary>
+    public SliceReadRequest Slices { get; private set; }
+
+    /// <summary>Subscription to updates on who stores the model, if fetching. Disposed of with the read.</summary>
+    public IDisposable? Interest { get; set; }
+
+    /// <summary>
+    /// Allows the slices before a piece to be evicted from the cache. Otherwise several half-finished reads could fill
+    /// the donated space and deadlock.
+    /// </summary>
+    public void AdvanceTo(int piece)
+    {
+        var (before, first) = (Slices, Entry.GetSliceIndex(Math.Min(piece, LastPiece)));
+        if (first == before.FirstSlice) return;
+        Slices = before with { FirstSlice = first };
+        _inbox.Post(new CoreInput.SliceReadStarted(Slices));
+        _inbox.Post(new CoreInput.SliceReadEnded(before));
+    }
+
+    public void Dispose()
+    {
+        Interest?.Dispose();
+        _inbox.Post(new CoreInput.SliceReadEnded(Slices));
+    }
+}

@@ -1,0 +1,169 @@
+using System.Text.Json;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Reads Ollama's model store. <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists a model's layers, which are stored in
+/// <c>blobs</c> by SHA-256. <see cref="OllamaLayerNames"/> assigns their file names.
+/// </summary>
+internal static class OllamaCacheReader
+{
+    private const int MaxTextBytes = 256 << 10;
+
+    private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
+
+    public static bool IsStore(string folder) =>
+        Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
+
+    /// <summary>Whether a file of a model is its template, parameters, licence or the like.</summary>
+    public static bool IsMetadata(DiscoveredModelFile file) =>
+        Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
+
+    /// <summary>Returns the relative path of a blob.</summary>
+    public static string GetBlobPath(string sha256) => $"blobs/sha256-{sha256}";
+
+    /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>
+    public static IEnumerable<DiscoveredModel> Read(ToolCacheFolder store, string folder) =>
+        Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
+            .Where(path => !Path.GetFileName(path).StartsWith('.'))
+            .OrderBy(path => Path.GetFileName(path) == OllamaModelName.DefaultTag)
+            .ThenBy(path => path, StringComparer.Ordinal)
+            .Select(path => Read(store, folder, path)).OfType<DiscoveredModel>()
+            .GroupBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}")
+            .Select(MergeTags);
+
+    private static DiscoveredModel MergeTags(IEnumerable<DiscoveredModel> same)
+    {
+        var model = same.First() with { Tags = [.. same.SelectMany(other => other.Tags).Distinct()] };
+        model.OllamaSetup?.OtherTags.AddRange(model.Tags.Skip(1));
+        return model;
+    }
+
+    private static DiscoveredModel? Read(ToolCacheFolder store, string folder, string manifest)
+    {
+        var segments = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
+        if (segments is not [var host, .., var model, var tag] || segments.Length < 4) return null;
+        var name = new OllamaModelName(host, segments[^3], model, tag);
+        var found = new DiscoveredModel { Store = store, Name = name.CatalogueName, Path = manifest, IsPlain = false };
+        if (ReadLayers(manifest) is not { } layers)
+            return found with { Problem = $"'{manifest}' is not a readable manifest", HasWeights = true };
+        found = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
+            ? found with { PrivateReason = "appears to have been made with 'ollama create'" }
+            : found with
+            {
+                PrivateReason = name.IsPublic ? "" : $"comes from the registry {host}",
+                OllamaSetup = ReadSetup(name, layers, folder),
+            };
+        // Ollama generates the other layers; only the hub's files are the same for everyone.
+        if (!name.IsInDefaultRegistry)
+            layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
+        var files = layers.Select(layer => new DiscoveredModelFile(
+            GetFileName(layer, name), FindBlob(folder, layer.Sha256), layer.Bytes, layer.Sha256)).ToList();
+        var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
+        return found with
+        {
+            // A tag can be reassigned to a different model.
+            Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
+            Source = name.ToString(),
+            Tags = [tag],
+            Licence = DetectLicence(files, FindBlob(folder, weights ?? "")),
+            Files = [.. MakePathsUnique(files)],
+            Missing = [.. files.Where(file => !File.Exists(file.FullPath)).Select(file => file.Path)],
+            HasWeights = layers.Exists(layer => layer.Kind is "model" or "tensor"),
+        };
+    }
+
+    /// <summary>Reads the layers that hold text. Returns null if one is damaged or too large.</summary>
+    private static OllamaSetupInfo? ReadSetup(OllamaModelName name, List<Layer> layers, string folder)
+    {
+        var setup = new OllamaSetupInfo
+        {
+            Name = name.ToString(),
+            WeightsSha256 = layers.Find(layer => layer.Kind == OllamaLayerNames.Weights)?.Sha256 ?? "",
+            ProjectorSha256 = layers.Find(layer => layer.Kind == OllamaLayerNames.Projector)?.Sha256 ?? "",
+        };
+        // A model from Ollama's own registry is catalogued with all its layers.
+        if (name.IsInDefaultRegistry) return setup;
+        foreach (var layer in layers.Where(layer => OllamaLayerNames.IsText(layer.Kind)))
+        {
+            var text = Encoding.UTF8.GetString(SmallFileReader.ReadBytes(FindBlob(folder, layer.Sha256), MaxTextBytes));
+            if (Hash256.Compute(Encoding.UTF8.GetBytes(text)).ToString() != layer.Sha256) return null;
+            setup.Layers.Add(new OllamaLayerInfo { Kind = layer.Kind, Text = text });
+        }
+        return setup;
+    }
+
+    // Manifests that Ollama creates end with a newline, even if no layer names its source.
+    private static bool WasCreatedHere(string manifest) => SmallFileReader.ReadBytes(manifest) is var bytes
+        && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
+
+    private static List<Layer>? ReadLayers(string manifest)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(SmallFileReader.ReadBytes(manifest));
+            var root = json.RootElement;
+            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(ParseLayer)];
+            if (root.TryGetProperty("config", out var config)) layers.Add(ParseLayer(config) with { Kind = "config" });
+            return layers.TrueForAll(layer => Core.Common.Values.Hash256.TryParseHex(layer.Sha256, out _))
+                ? layers : null;
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
+            or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static Layer ParseLayer(JsonElement layer)
+    {
+        const string Prefix = OllamaLayerNames.MediaTypePrefix;
+        var media = layer.GetProperty("mediaType").GetString() ?? "";
+        var name = layer.TryGetProperty("name", out var own) ? own.GetString() ?? "" : "";
+        return new Layer(
+            media.StartsWith(Prefix, StringComparison.Ordinal) ? media[Prefix.Length..] : media, name,
+            (layer.GetProperty("digest").GetString() ?? "").Replace("sha256:", "", StringComparison.Ordinal),
+            layer.GetProperty("size").GetInt64(), layer.TryGetProperty("from", out _));
+    }
+
+    private static string GetFileName(Layer layer, OllamaModelName name) =>
+        layer.Kind == OllamaLayerNames.Weights && !name.IsInDefaultRegistry ? GuessHubFileName(name)
+        : OllamaLayerNames.GetFileName(layer.Kind)
+            ?? (ModelPath.Validate(layer.Name) is null ? layer.Name : $"layer-{layer.Sha256[..12]}");
+
+    /// <summary>Guesses the Hugging Face file name for a tag, as in Tiny-1B-Q4_K_M.gguf for Tiny-1B-GGUF.</summary>
+    private static string GuessHubFileName(OllamaModelName name) =>
+        name.Tag == OllamaModelName.DefaultTag ? $"{name.Stem}.gguf" : $"{name.Stem}-{name.Tag}.gguf";
+
+    /// <summary>Numbers the files when several layers have the same kind, such as two licences.</summary>
+    private static IEnumerable<DiscoveredModelFile> MakePathsUnique(List<DiscoveredModelFile> files)
+    {
+        var paths = new PathCollisionDetector();
+        foreach (var file in files)
+        {
+            var path = file.Path;
+            for (var number = 2; paths.Add(path) is not null; number++)
+                path = OllamaLayerNames.AddNumber(file.Path, number);
+            yield return file with { Path = path };
+        }
+    }
+
+    private static string FindBlob(string folder, string sha256)
+    {
+        var path = Path.Combine(folder, GetBlobPath(sha256));
+        var older = Path.Combine(folder, "blobs", $"sha256:{sha256}");
+        return !File.Exists(path) && File.Exists(older) ? older : path;
+    }
+
+    /// <summary>Detects the licence from the licence layers or, if there are none, from the GGUF header.</summary>
+    private static string DetectLicence(List<DiscoveredModelFile> files, string weights)
+    {
+        var licences = files.Where(file => file.Path == "LICENSE")
+            .Select(file => LicenceDetector.FromTextFile(file.FullPath)).ToList();
+        if (licences.Count == 0) return LicenceDetector.FromGguf(weights, default) ?? "";
+        return licences.Contains(null) ? "" : string.Join(" AND ", licences.Distinct());
+    }
+}

@@ -1,0 +1,49 @@
+using Google.Protobuf;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Stores the Ollama settings (name, template, parameters) of models that were imported from Ollama but catalogued as
+/// Hugging Face files, which lack those settings. They are stored on this node only, in one file per model name and
+/// GGUF file, because different models can have the same weights.
+/// </summary>
+internal static class SavedOllamaSettings
+{
+    /// <summary>Saves Ollama settings, replacing any for the same model and weights. Ignores invalid ones.</summary>
+    public static void Save(StateFolder state, OllamaSetupInfo setup)
+    {
+        if (!Hash256.TryParseHex(setup.WeightsSha256, out var weights)
+            || OllamaModelName.Parse(setup.Name) is not { } name
+            || setup.Equals(FindForOwner(state, name.CatalogueName, weights))) return;
+        var path = GetPath(state, name.CatalogueName, weights);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        AtomicFile.Write(path, setup.ToByteArray(), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
+    }
+
+    /// <summary>Returns Ollama settings by ORG/MODEL and weights' SHA-256; null if missing or not public.</summary>
+    public static OllamaSetupInfo? Find(StateFolder state, string model, Hash256 weights) =>
+        FindForOwner(state, model, weights) is { } setup && OllamaModelName.Parse(setup.Name) is { IsPublic: true }
+            ? setup : null;
+
+    /// <summary>Returns a model's Ollama settings, even from a private registry; null if missing or damaged.</summary>
+    public static OllamaSetupInfo? FindForOwner(StateFolder state, string model, Hash256 weights)
+    {
+        try
+        {
+            return SmallFileReader.ReadBytes(GetPath(state, model, weights)) is { Length: > 0 } bytes
+                ? OllamaSetupInfo.Parser.ParseFrom(bytes) : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    private static string GetPath(StateFolder state, string model, Hash256 weights) => Path.Combine(
+        state.FolderPath, "ollama",
+        Hash256.Compute(Encoding.UTF8.GetBytes($"{model.ToUpperInvariant()} {weights}")).ToString());
+}

@@ -1,0 +1,31 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Describes the state of a model at its download origin.</summary>
+internal static class UpstreamStatusMessages
+{
+    public static string GetHost(ModelReplicationSnapshot model, Policy policy) =>
+        UpstreamLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
+
+    /// <summary>Returns a phrase to follow the model's name. The model's origin must have been checked.</summary>
+    public static string Format(ModelReplicationSnapshot model, Policy policy)
+    {
+        var (finding, host) = (model.Origin.Verdict!, GetHost(model, policy));
+        var detail = finding.Detail.Length > 0 ? $" ({finding.Detail})" : "";
+        return finding.State switch
+        {
+            DownloadOriginState.There => $"is still on {host}",
+            DownloadOriginState.Unreachable => $"cannot be reached on {host}",
+            DownloadOriginState.Moved => $"has been renamed on {host}{detail}",
+            DownloadOriginState.LicenceChanged => $"now has a different licence on {host}{detail}",
+            DownloadOriginState.Replaced => $"was replaced by other files on {host}{detail}",
+            DownloadOriginState.Gated => $"is gated on {host}",
+            DownloadOriginState.Disabled => $"was disabled by {host}",
+            _ => $"is gone from {host}",
+        };
+    }
+}

@@ -1,0 +1,146 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>Checks, without an access token, what Hugging Face currently serves under a model's name.</summary>
+internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock clock)
+{
+    /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
+    public async Task<UpstreamProbeResult> ProbeAsync(
+        HuggingFaceRevisionLocation place, ModelReplicationSnapshot model, ValidatedModelMetadata content,
+        CancellationToken cancellation)
+    {
+        var entry = model.Entry;
+        try
+        {
+            var current = await ReadBranchAsync(place, entry, cancellation);
+            if (current.IsGated && WasPublic(model)) return JudgeGated(model);
+            var preserved = current.Commit == place.Revision
+                ? current : await TryReadAsync(place, place.Revision, cancellation);
+            var result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, current);
+            // The entry does not say which branch it came from, so any that still has the commit will do.
+            if (result.State is DownloadOriginState.Replaced or DownloadOriginState.LicenceChanged
+                && entry.Aliases.Refs.IsEmpty && preserved is not null
+                && await IsNamedAsync(place, preserved, cancellation))
+                result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, preserved);
+            return current.IsGated && result.State == DownloadOriginState.There ? JudgeGated(model) : result;
+        }
+        catch (ControlException e) when (e.Code == "gated")
+        {
+            return JudgeGated(model);
+        }
+        catch (ControlException e)
+        {
+            return new UpstreamProbeResult(e.Code switch
+            {
+                "disabled" => DownloadOriginState.Disabled,
+                "gone" or "no-such-model" or "private" => DownloadOriginState.Gone,
+                "address-refused" => DownloadOriginState.Unknown,
+                _ => DownloadOriginState.Unreachable,
+            });
+        }
+    }
+
+    /// <summary>
+    /// Compares the catalogued model, under its original name, with the current head of its branch on Hugging
+    /// Face. <paramref name="preserved"/> is the preserved commit, or null if Hugging Face no longer has it.
+    /// </summary>
+    internal static UpstreamProbeResult Compare(
+        string name, string licence, IEnumerable<ManifestFile> files, HuggingFaceModel? preserved,
+        HuggingFaceModel current)
+    {
+        var hashes = current.Files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        var byPath = current.Files.ToLookup(file => file.Path, StringComparer.Ordinal);
+        foreach (var file in GetWeightFiles(files).Where(file => !hashes.Contains(file.Sha256.ToString())))
+        {
+            var hubFile = byPath[file.Path].FirstOrDefault();
+            if (hubFile is null && preserved is null) return new UpstreamProbeResult(DownloadOriginState.Gone);
+            // The hub reports only the size of a file stored directly in git, and masks the hashes of a gated model.
+            if (hubFile is null || hubFile.Bytes != file.Bytes || Hash256.TryParseHex(hubFile.Sha256, out _))
+                return new UpstreamProbeResult(DownloadOriginState.Replaced, file.Path);
+        }
+        // Prefer the hub's licence at the preserved commit, since a curator may have corrected the card's.
+        var (before, now) = (preserved is null ? licence : GetLicence(preserved), GetLicence(current));
+        if (before.Length > 0 && (preserved is not null || now.Length > 0) && !AddModelPlan.IsSameLicence(before, now))
+            return new UpstreamProbeResult(DownloadOriginState.LicenceChanged, now);
+        return current.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+            ? new UpstreamProbeResult(DownloadOriginState.There)
+            : new UpstreamProbeResult(DownloadOriginState.Moved, current.Name);
+    }
+
+    /// <summary>Classifies a model that is gated on Hugging Face: changed only if known to have been public.</summary>
+    private static UpstreamProbeResult JudgeGated(ModelReplicationSnapshot model) => !WasPublic(model)
+        ? new(DownloadOriginState.There, UpstreamCheckResult.AlwaysGated)
+        : new(DownloadOriginState.Gated, model.Entry.Origin.Length > 0 ? "" : UpstreamCheckResult.WasPublic);
+
+    // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
+    private static bool WasPublic(ModelReplicationSnapshot model) =>
+        model.Entry is { Origin.Length: > 0, Extent: GitCommitFileCoverage.Commit or GitCommitFileCoverage.Selection }
+        || model.Origin.Watchers.Any(watcher => watcher.Finding switch
+        {
+            { State: DownloadOriginState.There, Detail: var detail } => detail != UpstreamCheckResult.AlwaysGated,
+            { State: DownloadOriginState.Gated, Detail: var detail } =>
+                model.Entry.Origin.Length > 0 || detail == UpstreamCheckResult.WasPublic,
+            _ => false,
+        });
+
+    /// <summary>
+    /// Returns the weight files, largest first. Cards, configuration and tokenizers change often and are a hundred
+    /// times smaller, so they are excluded.
+    /// </summary>
+    private static IEnumerable<ManifestFile> GetWeightFiles(IEnumerable<ManifestFile> files)
+    {
+        var all = files.OrderByDescending(file => file.Bytes).ToList();
+        return all.TakeWhile(file => file.Bytes >= all[0].Bytes / 100);
+    }
+
+    private static string GetLicence(HuggingFaceModel model) => model.Licences.IsEmpty ? ""
+        : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
+
+    /// <summary>Reads the branch, tag or old commit that the model was added from, or main if that is gone.</summary>
+    private async Task<HuggingFaceModel> ReadBranchAsync(
+        HuggingFaceRevisionLocation place, Entry entry, CancellationToken cancellation)
+    {
+        var names = entry.IsOldCommit || !ModelName.IsCommit(place.Revision)
+            ? [place.Revision] : entry.Aliases.Refs.Select(one => one.Name);
+        foreach (var name in names.TakeWhile(name => name != GitRef.Main))
+            if (await TryReadAsync(place, name, cancellation) is { } branch)
+                return branch;
+        return await ReadAsync(place, "", reader => reader.ReadCommitAsync(cancellation));
+    }
+
+    private async Task<bool> IsNamedAsync(
+        HuggingFaceRevisionLocation place, HuggingFaceModel model, CancellationToken cancellation) =>
+        (await ReadAsync(place, "", reader => reader.ReadRefsAsync(model.Name, cancellation)))
+        .Any(one => one.Commit == model.Commit);
+
+    private async Task<HuggingFaceModel?> TryReadAsync(
+        HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ReadAsync(place, revision, reader => reader.ReadCommitAsync(cancellation));
+        }
+        catch (ControlException e) when (e.Code == "no-such-revision")
+        {
+            return null;
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(
+        HuggingFaceRevisionLocation place, string revision, Func<HuggingFaceModelReader, Task<T>> read)
+    {
+        var target = new HuggingFaceModelReference(new HuggingFaceServerUrl(place.Root), place.Model, revision);
+        using var client = new HuggingFaceClient(
+            target, token: "", origins.Rule, origins.Connector, () => origins.Timings, clock);
+        // The description and file list of a gated model are public, so read them as a user with a token would.
+        return await read(new HuggingFaceModelReader(client, target, hasToken: true));
+    }
+}

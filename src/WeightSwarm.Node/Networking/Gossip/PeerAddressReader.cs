@@ -1,0 +1,28 @@
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>Reads addresses from a node's record.</summary>
+internal static class PeerAddressReader
+{
+    /// <summary>Returns a node's dialable gossip addresses; empty if it is unknown or unreachable from here.</summary>
+    public static IReadOnlyList<IPEndPoint> GetGossipAddresses(SwarmCore? core, NodeId node)
+    {
+        if (core is null || !core.Nodes.TryGetValue(node, out var record)) return [];
+        IReadOnlyList<IPEndPoint> addresses = [.. NodeRecordAddresses.GetGossip(record)];
+        return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeRecordAddresses.GetIPv6Gossip(record)];
+    }
+
+    /// <summary>Returns a node's BitTorrent addresses; empty if it is unknown.</summary>
+    public static IReadOnlyList<IPEndPoint> GetTorrentAddresses(SwarmCore? core, NodeId node) =>
+        core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeRecordAddresses.GetTorrent(record)]
+            : [];
+
+    /// <summary>Whether some nodes cannot dial the given node, because it has only IPv6 addresses or none.</summary>
+    public static bool IsBehindNat(SwarmCore? core, NodeId node) =>
+        core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeRecordAddresses.GetGossip(record).Any();
+
+    private static bool HasIPv6(SwarmCore core) =>
+        core.Nodes.TryGetValue(core.Self, out var own) && own.Endpoints.Any(e => e.Ip.Length == 16);
+}

@@ -1,0 +1,29 @@
+namespace WeightSwarm.Node.Networking.HuggingFace;
+
+/// <summary>A server that implements the Hugging Face API. Its root URL (http or https) ends with a slash.</summary>
+internal sealed record HuggingFaceServerUrl(Uri Root)
+{
+    public static readonly HuggingFaceServerUrl Public = new(new Uri("https://huggingface.co/"));
+
+    /// <summary>The server's scheme, host and port.</summary>
+    public string Server => Root.GetLeftPart(UriPartial.Authority);
+
+    /// <summary>Returns the URL of a model's metadata at a branch, tag or commit (empty: the main branch).</summary>
+    public Uri GetInfoUrl(string model, string revision) => Combine(
+        $"api/models/{model}" + (revision.Length == 0 ? "" : $"/revision/{Uri.EscapeDataString(revision)}"));
+
+    /// <summary>Returns the URL that lists all files of a commit.</summary>
+    public Uri GetTreeUrl(string model, string commit) =>
+        Combine($"api/models/{model}/tree/{commit}?recursive=true&expand=false");
+
+    /// <summary>Returns the base URL for downloading the files of a commit.</summary>
+    public string GetFilesUrl(string model, string commit) => $"{Root.AbsoluteUri}{model}/resolve/{commit}/";
+
+    public Uri GetGitUrl(string model) => Combine(model);
+
+    public string GetPageUrl(string model) => Root.AbsoluteUri + model;
+
+    public override string ToString() => Root.AbsoluteUri.TrimEnd('/');
+
+    private Uri Combine(string path) => new(Root.AbsoluteUri + path);
+}

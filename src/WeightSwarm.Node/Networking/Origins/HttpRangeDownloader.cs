@@ -1,0 +1,216 @@
+using System.Buffers;
+using System.Net.Sockets;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>A download origin's HTTP response that contains the requested byte range or a prefix of it.</summary>
+internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
+{
+    /// <summary>Number of body bytes before the first requested byte.</summary>
+    public long Skip => skip;
+
+    /// <summary>File offset of the last byte in the response.</summary>
+    public long Last => last;
+
+    /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
+    public async Task<(int Read, WebSeedError? Error)> ReadAsync(
+        Memory<byte> buffer, TimingProfile timings, Clock clock, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            var read = await body.ReadAsync(buffer, linked.Token);
+            return read > 0 ? (read, null) : (0, ConnectionLost("the response ended early"));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (0, new WebSeedError(
+                WebSeedErrorKind.Stalled, "the server stalled in the middle of a response"));
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            return (0, ConnectionLost($"the connection was lost: {e.Message}"));
+        }
+    }
+
+    public void Dispose() => response.Dispose();
+
+    private static WebSeedError ConnectionLost(string detail) => new(WebSeedErrorKind.Failing, detail);
+}
+
+/// <summary>
+/// Requests a byte range from a download origin once, following redirects. Falls back to the origin's own URL if a
+/// cached redirect target rejects the request.
+/// </summary>
+internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock)
+{
+    private const int BufferBytes = 64 << 10;
+
+    /// <summary>
+    /// Called with the size of each block that <see cref="CopyAsync"/> receives, to count and limit the traffic. A web
+    /// seed leaves it unset, because its torrent engine does that for the same bytes.
+    /// </summary>
+    public Func<int, CancellationToken, Task>? OnReceived { get; init; }
+
+    /// <summary>
+    /// Whether a range may be cut out of a response that has the whole file. If false, such a response gives the error
+    /// <see cref="WebSeedErrorKind.RangeIgnored"/>.
+    /// </summary>
+    public bool SkipsToRange { get; init; } = true;
+
+    /// <summary>
+    /// Makes one range request, within the server's concurrency limit, and passes the bytes and their file offset to
+    /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
+    /// range is incomplete.
+    /// </summary>
+    public async Task<(long Bytes, WebSeedError? Error)> CopyAsync(
+        WebSeedThrottle server, WebSeedFileUrls files, int file, ByteRange range, Func<TimingProfile> timings,
+        Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
+    {
+        await server.Slots.WaitAsync(cancellation);
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            var (response, error) = await OpenAsync(files, file, range, timings(), cancellation);
+            using var _ = response;
+            var (skip, at) = (response?.Skip ?? 0, range.First);
+            for (var isWanted = true; isWanted && at <= response?.Last;)
+            {
+                var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - at);
+                (var read, error) =
+                    await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
+                if (error is not null) break;
+                if (skip > 0) skip -= read;
+                else (isWanted, at) = (await write(buffer.AsMemory(0, read), at), at + read);
+                if (OnReceived is not null) await OnReceived(read, cancellation);
+            }
+            var bytes = at - range.First;
+            return (bytes, HttpRangeResponseValidator.CheckPartialDelivery(error, bytes, isComplete: at > range.Last));
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+            server.Slots.Release();
+        }
+    }
+
+    public async Task<(HttpRangeResponse? Response, WebSeedError? Error)> OpenAsync(
+        WebSeedFileUrls files, int file, ByteRange range, TimingProfile timings, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var diagnostic = new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding");
+        try
+        {
+            (var rangeResponse, diagnostic) = await FollowAsync(files, file, range, linked.Token);
+            if (rangeResponse is not null) return (rangeResponse, null);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // Timed out.
+        }
+        catch (ForbiddenAddressException e)
+        {
+            diagnostic = new WebSeedError(WebSeedErrorKind.NotAllowed, e.Message);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
+        {
+            diagnostic = new WebSeedError(
+                WebSeedErrorKind.Failing, $"the server cannot be reached: {e.Message}");
+        }
+        // The origin may redirect somewhere better next time.
+        files.ForgetTarget(file);
+        return (null, diagnostic);
+    }
+
+    private async Task<(HttpRangeResponse?, WebSeedError?)> FollowAsync(
+        WebSeedFileUrls files, int file, ByteRange range, CancellationToken cancellation)
+    {
+        var url = files.GetOriginUrl(file);
+        if (files.FindTarget(file, clock.Now.MonotonicMs) is { } cached)
+        {
+            var response = await GetAsync(files, cached, range, cancellation);
+            if (response.IsSuccessStatusCode || cached == url && HttpRedirectPolicy.GetLocation(response) is null)
+                return await ValidateAsync(files, file, range, response, cancellation);
+            // The cached target has expired or moved; ask the origin again.
+            response.Dispose();
+            files.ForgetTarget(file);
+        }
+        for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)
+        {
+            var response = await ResolveAsync(files, file, url, range, cancellation);
+            if (HttpRedirectPolicy.GetLocation(response) is not { } location)
+            {
+                var (rangeResponse, diagnostic) = await ValidateAsync(files, file, range, response, cancellation);
+                if (rangeResponse is not null) CacheTarget(files, file, url);
+                return (rangeResponse, diagnostic);
+            }
+            response.Dispose();
+            if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
+                return (null, new WebSeedError(WebSeedErrorKind.NotAllowed, fault));
+            url = next;
+        }
+        return (null, new WebSeedError(
+            WebSeedErrorKind.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
+    }
+
+    /// <summary>
+    /// Requests a URL that may redirect. A Hugging Face <c>/resolve/</c> URL is first requested without a Range header,
+    /// because the signed redirect URL might otherwise be valid for that one range only.
+    /// </summary>
+    private async Task<HttpResponseMessage> ResolveAsync(
+        WebSeedFileUrls files, int file, Uri url, ByteRange range, CancellationToken cancellation)
+    {
+        if (url.AbsolutePath.Contains("/resolve/", StringComparison.Ordinal))
+        {
+            var response = await GetAsync(files, url, range: null, cancellation);
+            if (response.StatusCode != HttpStatusCode.OK || range.Length == files[file].Bytes) return response;
+            // This server sends the file itself.
+            response.Dispose();
+        }
+        return await GetAsync(files, url, range, cancellation);
+    }
+
+    /// <summary>Sends one request, and repeats it anonymously if the server rejects the token.</summary>
+    private async Task<HttpResponseMessage> GetAsync(
+        WebSeedFileUrls files, Uri url, ByteRange? range, CancellationToken cancellation)
+    {
+        var token = files.GetToken(url);
+        var response = await client.GetAsync(url, range, token, cancellation);
+        if (token.Length == 0 || response.StatusCode != HttpStatusCode.Unauthorized) return response;
+        response.Dispose();
+        var anonymous = await client.GetAsync(url, range, token: "", cancellation);
+        // If that fails too, the token may still be needed.
+        if ((int)anonymous.StatusCode < 400) files.IsTokenRejected = true;
+        return anonymous;
+    }
+
+    private async Task<(HttpRangeResponse?, WebSeedError?)> ValidateAsync(
+        WebSeedFileUrls files, int file, ByteRange range, HttpResponseMessage response,
+        CancellationToken cancellation)
+    {
+        var (path, bytes) = files[file];
+        var isIgnored = !SkipsToRange && response.StatusCode == HttpStatusCode.OK && range.Length < bytes;
+        var diagnostic = HttpRangeResponseValidator.Validate(
+            response, isIgnored ? new ByteRange(0, bytes - 1) : range, path, bytes, clock.Time.GetUtcNow());
+        if (isIgnored)
+            diagnostic ??= new WebSeedError(
+                WebSeedErrorKind.RangeIgnored, "the server sends only whole files");
+        if (diagnostic is null)
+            return (new HttpRangeResponse(
+                response, await response.Content.ReadAsStreamAsync(cancellation),
+                HttpRangeResponseValidator.GetBytesToSkip(response, range),
+                HttpRangeResponseValidator.GetLastOffset(response, range)), null);
+        response.Dispose();
+        return (null, diagnostic);
+    }
+
+    private void CacheTarget(WebSeedFileUrls files, int file, Uri target)
+    {
+        var now = clock.Now;
+        files.SetTarget(file, target, now.MonotonicMs + HttpRedirectPolicy.GetLifetimeMs(target, now.UnixMs));
+    }
+}

@@ -1,0 +1,81 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>The state of one model at its download origin: file URLs and circuit breaker. Thread-safe.</summary>
+internal sealed class ModelWebSeedState(
+    ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
+{
+    private const int MaxVerifiers = 16;
+
+    private readonly Dictionary<(int File, long Offset), StreamingPieceVerifier> _verifiers = [];
+    private readonly Dictionary<string, int> _files = BuildFileIndex(content.Metainfo);
+
+    public string Name => content.Entry.Model;
+
+    public Hash256 ModelId => content.Entry.ModelId;
+
+    public WebSeedUrl Origin => origin;
+
+    public WebSeedThrottle Server => server;
+
+    public WebSeedFileUrls Files { get; } = new(origin, file =>
+    {
+        var known = content.Metainfo.Files[file];
+        return (known.Path, known.Bytes);
+    });
+
+    /// <summary>The circuit breaker for this model alone; the server that hosts it has its own.</summary>
+    public WebSeedCircuitBreaker Health { get; } = new();
+
+    public MetainfoFileEntry GetFile(int file) => content.Metainfo.Files[file];
+
+    /// <summary>
+    /// Returns the index of the file for a path below the web seed; -1 if there is none. The path is the torrent's name
+    /// followed by the file's path. For a single-file torrent libtorrent sends only the name, even if the file is in a
+    /// folder of that name.
+    /// </summary>
+    public int FindFile(string path)
+    {
+        var name = content.Metainfo.Name;
+        if (content.Metainfo.Files.Length == 1 && path == name) return 0;
+        if (path.StartsWith(name + "/", StringComparison.Ordinal)) path = path[(name.Length + 1)..];
+        return _files.GetValueOrDefault(path, -1);
+    }
+
+    /// <summary>Returns the piece verifier that an earlier request left at this file offset, or a new one.</summary>
+    public StreamingPieceVerifier TakeVerifier(int file, long offset)
+    {
+        lock (_verifiers)
+            return _verifiers.Remove((file, offset), out var known)
+                ? known
+                : new StreamingPieceVerifier(content.Metainfo, GetFile(file), offset);
+    }
+
+    /// <summary>
+    /// Saves a piece verifier for the request that continues at its offset, since the torrent engine requests runs of
+    /// blocks rather than whole pieces.
+    /// </summary>
+    public void ReturnVerifier(int file, StreamingPieceVerifier verifier)
+    {
+        lock (_verifiers)
+        {
+            if (_verifiers.Count >= MaxVerifiers)
+            {
+                foreach (var old in _verifiers.Values) old.Dispose();
+                _verifiers.Clear();
+            }
+            if (_verifiers.Remove((file, verifier.Offset), out var same)) same.Dispose();
+            _verifiers[(file, verifier.Offset)] = verifier;
+        }
+    }
+
+    private static Dictionary<string, int> BuildFileIndex(Metainfo metainfo)
+    {
+        var files = new Dictionary<string, int>(StringComparer.Ordinal);
+        for (var i = 0; i < metainfo.Files.Length; i++) files[metainfo.Files[i].Path] = i;
+        return files;
+    }
+}

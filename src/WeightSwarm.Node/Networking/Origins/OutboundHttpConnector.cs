@@ -1,0 +1,85 @@
+using System.Net.Sockets;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// Decides how a server is reached, directly or through a proxy, and opens the connection. A direct connection goes
+/// only to permitted IP addresses, checked after DNS resolution. Thread-safe.
+/// </summary>
+/// <param name="rule">Evaluated for each connection.</param>
+/// <param name="connector">Opens the connections.</param>
+/// <param name="proxies">Null for a server that the owner did not choose: a proxy resolves host names itself, which
+/// would bypass the rule.</param>
+internal sealed class OutboundHttpConnector(
+    Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector, ProxySettings? proxies = null)
+{
+    /// <summary>Returns the proxy for a URL; null to connect directly.</summary>
+    /// <exception cref="ForbiddenAddressException">The URL's host is a disallowed IP address.</exception>
+    /// <exception cref="ConnectionSetupException">The proxy's URL is invalid.</exception>
+    public ProxyEndpoint? SelectProxy(Uri url)
+    {
+        // A proxy would carry a loopback-only daemon's requests off the machine.
+        if (proxies is null || rule() is not { Public: true } current) return null;
+        if (IPAddress.TryParse(url.IdnHost, out var literal) && !current.Allows(literal))
+            throw CreateAddressError(url.IdnHost, current);
+        try
+        {
+            return proxies.Select(url);
+        }
+        catch (FormatException e)
+        {
+            throw new ConnectionSetupException(e.Message);
+        }
+    }
+
+    /// <summary>Connects directly to a server.</summary>
+    /// <inheritdoc cref="ResolveAllowedAsync" path="/exception"/>
+    public async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        await connector.ConnectAsync(await ResolveAllowedAsync(host, cancellation), port, cancellation);
+
+    /// <summary>Opens a TCP connection to a proxy.</summary>
+    /// <inheritdoc cref="ResolveProxyAsync" path="/exception"/>
+    public async Task<Stream> ConnectAsync(ProxyEndpoint proxy, CancellationToken cancellation) =>
+        await connector.ConnectAsync(await ResolveProxyAsync(proxy, cancellation), proxy.Address.Port, cancellation);
+
+    /// <summary>Resolves a host name and returns its permitted IP addresses; throws if there are none.</summary>
+    /// <exception cref="ForbiddenAddressException">The rule allows none of the addresses.</exception>
+    /// <exception cref="SocketException">The host name does not resolve.</exception>
+    public async Task<IPAddress[]> ResolveAllowedAsync(string host, CancellationToken cancellation)
+    {
+        var current = rule();
+        // A loopback-only daemon makes no DNS queries either.
+        var mayResolve = current.Public || IPAddress.TryParse(host.Trim('[', ']'), out _)
+            || host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        var allowed = mayResolve ? Array.FindAll(await connector.ResolveAsync(host, cancellation), current.Allows) : [];
+        return allowed.Length > 0 ? allowed : throw CreateAddressError(host, current);
+    }
+
+    /// <summary>Returns a proxy's IP addresses.</summary>
+    /// <exception cref="ConnectionSetupException">The proxy would bypass the daemon's interface.</exception>
+    /// <exception cref="SocketException">The host name does not resolve, or the interface is down.</exception>
+    public async Task<IPAddress[]> ResolveProxyAsync(ProxyEndpoint proxy, CancellationToken cancellation)
+    {
+        var addresses = await connector.ResolveAsync(proxy.Address.IdnHost, cancellation);
+        // A variable that happens to be set in a shell must not undo --listen.
+        if (connector.FindBypassedInterface(addresses) is { } name && !proxy.IsConfigured)
+            throw new ConnectionSetupException(
+                $"this daemon is bound to {name}, but the proxy {proxy} runs on this machine and may use any " +
+                "interface: unset the proxy variables, or allow this proxy by naming it in the setting hub.proxy");
+        return addresses;
+    }
+
+    private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy rule) => new(
+        $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
+        (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
+}
+
+/// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>
+internal sealed class ForbiddenAddressException(string message) : IOException(message);
+
+/// <summary>
+/// Thrown when a connection fails because of a certificate or the proxy settings, so that an immediate retry would fail
+/// too. The message includes a remedy.
+/// </summary>
+internal sealed class ConnectionSetupException(string message) : IOException(message);

@@ -1,0 +1,41 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// Adds a model's download origin to its torrent as a web seed while it is needed. Each attachment uses a new URL,
+/// because the torrent engine remembers what it found missing at a URL. Not thread-safe.
+/// </summary>
+internal sealed class WebSeedAttacher(
+    WebSeedRegistry origins, WebSeedProxyServer shim, ITorrentEngine engine) : IDisposable
+{
+    private string? _token;
+
+    /// <summary>Whether the origin is a web seed of the torrent now.</summary>
+    public bool IsAttached => _token is not null;
+
+    /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
+    public async Task UpdateAsync(
+        string key, ValidatedModelMetadata content, bool wanted, CancellationToken cancellation)
+    {
+        wanted = wanted && origins.IsUsable(content.Entry);
+        if (wanted == (_token is not null)) return;
+        if (wanted)
+        {
+            _token = origins.IssueToken(content);
+            if (_token is not null) await engine.AddWebSeedAsync(key, shim.GetUrl(_token), cancellation);
+            return;
+        }
+        var url = shim.GetUrl(_token!);
+        Dispose();
+        await engine.RemoveWebSeedAsync(key, url, cancellation);
+    }
+
+    /// <summary>Revokes the web seed URL. Call when the engine has removed the torrent or is about to.</summary>
+    public void Dispose()
+    {
+        if (_token is not null) origins.RevokeToken(_token);
+        _token = null;
+    }
+}

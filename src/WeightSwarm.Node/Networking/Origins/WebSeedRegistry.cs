@@ -1,0 +1,157 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>A warning to the owner about a model's download URL. The text is a sentence with no full stop.</summary>
+internal sealed record WebSeedWarning(string Origin, string Text);
+
+/// <summary>
+/// Tracks every download origin that this daemon has used, its health, and the secret web seed paths through which the
+/// torrent engines reach it. An origin is not contacted until an engine requests data. Thread-safe.
+/// </summary>
+internal sealed class WebSeedRegistry : IDisposable
+{
+    private const int TokenBytes = 16;
+
+    private readonly ConcurrentDictionary<string, ModelWebSeedState> _modelsByToken =
+        new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), ModelWebSeedState> _models = new();
+    private readonly ConcurrentDictionary<string, WebSeedThrottle> _servers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Server, ProxyEndpoint Proxy), WebSeedThrottle> _proxied = new();
+    private readonly RestrictedHttpClient _client;
+    private readonly DaemonOptions _options;
+    private readonly Clock _clock;
+    private volatile TimingProfile _timings = TimingProfile.Real;
+
+    public WebSeedRegistry(DaemonOptions options, Clock clock, ILogger<WebSeedRegistry> log)
+    {
+        (_options, _clock) = (options, clock);
+        Connector = new InterfaceBoundConnector(options);
+        _client = new RestrictedHttpClient(() => Rule, Connector);
+        Relay = new WebSeedRangeProxy(_client, () => _timings, clock, log);
+    }
+
+    internal WebSeedRangeProxy Relay { get; }
+
+    internal InterfaceBoundConnector Connector { get; }
+
+    /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
+    internal OutboundAddressPolicy Rule =>
+        OutboundAddressPolicy.Create(_options.Listen, _timings == TimingProfile.Drill, _options.LocalOrigins);
+
+    /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
+    public TimingProfile Timings
+    {
+        get => _timings;
+        set => _timings = value;
+    }
+
+    /// <summary>Current warnings about download origins, for the node's owner.</summary>
+    public IReadOnlyList<WebSeedWarning> Warnings =>
+    [
+        .. _models.Values.Select(GetWarning).OfType<WebSeedWarning>().Distinct()
+            .OrderBy(warning => warning.Text, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Whether a server or model is in a backoff, so that <see cref="IsUsable"/> depends on time.</summary>
+    public bool HasBackoff => _servers.Select(server => server.Value.Health)
+        .Concat(_models.Select(model => model.Value.Health))
+        .Any(health => health.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
+
+    /// <summary>
+    /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
+    /// phrase to print after the URL; null if the origin is acceptable.
+    /// </summary>
+    public string? GetRejectionReason(WebSeedUrl origin)
+    {
+        var rule = Rule with { Public = true };
+        var isLocalhost = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        var address = isLocalhost ? IPAddress.Loopback : IPAddress.TryParse(origin.Host, out var literal)
+            ? literal : null;
+        return address is null || rule.Allows(address) ? null
+            : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
+    }
+
+    /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>
+    public bool IsUsable(Entry entry)
+    {
+        if (entry.Origin.Length == 0 || WebSeedUrl.Parse(entry.Origin, out _) is not { } origin) return false;
+        var now = _clock.Now.MonotonicMs;
+        // A backoff shorter than the request timeout does not make the origin unusable.
+        if (_servers.TryGetValue(origin.Server, out var server)
+            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginStallMs)
+            return false;
+        return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            || model.Health.GetRemainingBackoffMs(now) == 0;
+    }
+
+    /// <summary>Describes the status of a catalogue entry's download origin; empty if it has none.</summary>
+    public string Describe(Entry entry)
+    {
+        if (entry.Origin.Length == 0) return "";
+        if (WebSeedUrl.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
+        var now = _clock.Now.MonotonicMs;
+        if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            && model.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationFormatter.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
+                $"{model.Health.Diagnostic?.Detail}";
+        if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationFormatter.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
+                $"{server.Health.Diagnostic?.Detail}";
+        return "available: used as a source while too few holders are online; never counts as a copy";
+    }
+
+    /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
+    internal string? IssueToken(ValidatedModelMetadata content)
+    {
+        if (content.Entry.Origin.Length == 0 || WebSeedUrl.Parse(content.Entry.Origin, out _) is not { } origin)
+            return null;
+        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new ModelWebSeedState(
+            content, origin, GetServer(origin)));
+        var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
+        _modelsByToken[token] = model;
+        return token;
+    }
+
+    /// <summary>Revokes a web seed token, so that its URL stops working.</summary>
+    internal void RevokeToken(string token)
+    {
+        // A model's state holds its metadata, and is worth keeping only while it records a failure.
+        if (_modelsByToken.TryRemove(token, out var model) && model.Health.Diagnostic is null
+            && !_modelsByToken.Values.Contains(model))
+            _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
+    }
+
+    /// <summary>
+    /// Returns the circuit breaker and concurrency limit of the server that hosts a download origin. Each proxy has its
+    /// own, because a server that cannot be reached one way may work another way.
+    /// </summary>
+    internal WebSeedThrottle GetServer(WebSeedUrl origin, ProxyEndpoint? proxy = null) => proxy is null
+        ? _servers.GetOrAdd(origin.Server, _ => new WebSeedThrottle())
+        : _proxied.GetOrAdd((origin.Server, proxy), _ => new WebSeedThrottle());
+
+    /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
+    internal ModelWebSeedState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        foreach (var server in _servers.Values.Concat(_proxied.Values)) server.Dispose();
+    }
+
+    /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
+    private WebSeedWarning? GetWarning(ModelWebSeedState model)
+    {
+        var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
+        return wait > 0 && model.Health.Diagnostic is { } diagnostic
+            ? new WebSeedWarning(model.Origin.ToString(),
+                $"{model.Name}: its origin {model.Origin} is not used for {DurationFormatter.FormatCompact(wait)}: " +
+                $"{diagnostic.Detail}")
+            : null;
+    }
+}

@@ -1,0 +1,79 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>A pause requested by the owner, either timed or until resumed. Persists across restarts.</summary>
+internal sealed class ManualPauseCondition : IPauseCondition
+{
+    private readonly NodePauseRequestStore _store;
+    private readonly Clock _clock;
+    private readonly Lock _lock = new();
+    private NodePauseRequest? _request;
+
+    // Monotonic time at which the pause was requested or loaded.
+    private long _sinceMs;
+
+    /// <summary>Loads any pause stored by an earlier run.</summary>
+    public ManualPauseCondition(NodeStore store, Clock clock) =>
+        (_store, _clock, _request, _sinceMs) = (store.Pause, clock, store.Pause.Get(), clock.Now.MonotonicMs);
+
+    /// <summary>Sets the owner's pause request, or resumes work if null. The change is durable on return.</summary>
+    public void Set(NodePauseRequest? request)
+    {
+        var now = _clock.Now;
+        if (request is not null) request = request with { DurationMs = request.UntilMs - now.UnixMs };
+        lock (_lock)
+        {
+            _store.Save(request);
+            (_request, _sinceMs) = (request, now.MonotonicMs);
+        }
+    }
+
+    public PauseReason? Check()
+    {
+        if (GetCurrentRequest() is not { } request) return null;
+        var now = _clock.Time.GetUtcNow();
+        if (request.UntilMs is not { } until)
+            return new PauseReason(
+                "owner", "until you run `weightswarm resume`", "run `weightswarm resume` to continue");
+        var end = DateTimeOffset.FromUnixTimeMilliseconds(until);
+        return new PauseReason(
+            "owner", $"until {FormatEnd(end, now)}", "run `weightswarm resume` to continue now", until);
+    }
+
+    /// <summary>
+    /// Returns the active pause request and clears an expired one. If the clock was set back, the pause still lasts no
+    /// longer than its requested duration.
+    /// </summary>
+    private NodePauseRequest? GetCurrentRequest()
+    {
+        const long toleranceMs = 60_000;
+        lock (_lock)
+        {
+            if (_request is not { UntilMs: { } untilMs } request) return _request;
+            var now = _clock.Now;
+            var maxLeftMs = request.DurationMs - (now.MonotonicMs - _sinceMs);
+            if (untilMs - now.UnixMs > maxLeftMs + toleranceMs) untilMs = now.UnixMs + maxLeftMs!.Value;
+            if (untilMs > now.UnixMs) return request with { UntilMs = untilMs };
+            // The clock may be ahead; the pause then resumes once it is corrected.
+            if (maxLeftMs > 0) return null;
+            try
+            {
+                // If it stayed stored, the pause would apply again after a boot with the clock in the past.
+                Set(null);
+            }
+            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+            {
+                // A full disk must not prolong the pause; the next call retries.
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Formats a pause's end in local time: "18:30", "Tuesday 18:30" or "3 May 2027 18:30".</summary>
+    private string FormatEnd(DateTimeOffset end, DateTimeOffset now) =>
+        TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
+            end - now <= TimeSpan.FromHours(12) ? "HH:mm"
+                : end - now < TimeSpan.FromDays(6) ? "dddd HH:mm" : "d MMMM yyyy HH:mm", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,42 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>Pauses work while the connection is metered. Queries the system every 30 seconds.</summary>
+internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector link, LiveSettings settings, Clock clock)
+    : IPauseCondition
+{
+    private const long PollIntervalMs = 30_000;
+
+    private readonly Lock _lock = new();
+    private Task<bool>? _query;
+    private long _nextQueryMs;
+    private bool _isMetered;
+
+    public PauseReason? Check() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
+        : new PauseReason(
+            "metered", "while the network connection is metered",
+            $"use another connection, or set `{SettingTable.WorkOnMetered.Key} = true` in " +
+            $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
+
+    /// <summary>Whether the connection was metered at the last check. Does not wait for a check in progress.</summary>
+    private bool IsMetered()
+    {
+        lock (_lock)
+        {
+            if (_query is { IsCompleted: true })
+            {
+                _isMetered = _query is { IsCompletedSuccessfully: true, Result: true };
+                _query = null;
+            }
+            if (_query is null && clock.Now.MonotonicMs >= _nextQueryMs)
+            {
+                _nextQueryMs = clock.Now.MonotonicMs + PollIntervalMs;
+                _query = link.IsMeteredAsync();
+                if (_query.IsCompletedSuccessfully) _isMetered = _query.Result;
+            }
+            return _isMetered;
+        }
+    }
+}

@@ -1,0 +1,22 @@
+using WeightSwarm.Node.Networking.Torrents;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>Pauses work from when the monthly traffic cap is reached until next month or a higher cap.</summary>
+internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
+{
+    public const string Name = "monthly-cap";
+
+    public PauseReason? Check()
+    {
+        if (traffic.GetUsage() is not { IsCapReached: true } usage) return null;
+        // Based on the total, which may be far above a cap that was just lowered.
+        var higher = ByteSize.FormatCompact(2m * usage.Bytes).Replace(" ", "", StringComparison.Ordinal);
+        return new PauseReason(
+            Name,
+            $"until {usage.ResetsAt.ToString("d MMMM", CultureInfo.InvariantCulture)}, because the monthly traffic " +
+            $"cap of {ByteSize.FormatCompact(usage.CapBytes)} is reached",
+            $"raise it with `weightswarm limits set --monthly {higher}` to continue now",
+            usage.ResetsAt.ToUnixTimeMilliseconds());
+    }
+}

@@ -1,0 +1,14 @@
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>Exposes the ports of the HTTP servers without a dependency on the servers themselves.</summary>
+internal sealed class HttpServerPorts
+{
+    /// <summary>The TCP port on 127.0.0.1; 0 until the server is listening.</summary>
+    public int Number { get; set; }
+
+    /// <summary>The TCP port that serves models to the LAN; 0 unless it is listening.</summary>
+    public int Lan { get; set; }
+
+    /// <summary>The TCP port of the remote dashboard; 0 unless it is listening.</summary>
+    public int Dashboard { get; set; }
+}

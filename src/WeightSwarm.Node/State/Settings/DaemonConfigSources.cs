@@ -1,0 +1,55 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>
+/// The sources of a daemon's settings: configuration file path, environment and command-line options. They stay the
+/// same across reloads.
+/// </summary>
+/// <param name="File">Absolute path of the configuration file; empty for none.</param>
+/// <param name="IsExplicit">Whether the owner specified the file explicitly, in which case it must exist.</param>
+/// <param name="Environment">Reads an environment variable.</param>
+/// <param name="Flags">Command-line values by option.</param>
+public sealed record DaemonConfigSources(
+    string File, bool IsExplicit, Func<string, string?> Environment,
+    ImmutableDictionary<string, ImmutableArray<string>> Flags)
+{
+    /// <summary>The name of the configuration file in each of its default folders.</summary>
+    public const string FileName = "weightswarm.toml";
+
+    /// <summary>The system service's configuration file.</summary>
+    public const string SystemFile = "/etc/weightswarm/" + FileName;
+
+    /// <summary>The environment variable that overrides the configuration file's path.</summary>
+    public const string FileVariable = "WEIGHTSWARM_CONFIG";
+
+    /// <summary>No sources, so every setting has its default.</summary>
+    public static DaemonConfigSources Empty { get; } =
+        new("", false, _ => null, ImmutableDictionary<string, ImmutableArray<string>>.Empty);
+
+    /// <summary>
+    /// Selects the configuration file: the one specified, otherwise the one in the state folder of a container,
+    /// otherwise the system file if the state folder is the system's, otherwise the user's file in $XDG_CONFIG_HOME or
+    /// ~/.config.
+    /// </summary>
+    /// <param name="explicitPath">The value of <c>--config</c>; may be empty.</param>
+    /// <param name="stateFolder">Absolute.</param>
+    /// <param name="environment">Reads an environment variable.</param>
+    public static DaemonConfigSources Resolve(
+        string? explicitPath, string stateFolder, Func<string, string?> environment)
+    {
+        if (string.IsNullOrEmpty(explicitPath)) explicitPath = environment(FileVariable);
+        var file = !string.IsNullOrEmpty(explicitPath) ? Path.GetFullPath(explicitPath)
+            : Container.IsSet(environment) ? Path.Combine(stateFolder, FileName)
+            : stateFolder == StateFolder.SystemPath ? SystemFile
+            : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", FileName)
+            : "";
+        return Empty with { File = file, IsExplicit = !string.IsNullOrEmpty(explicitPath), Environment = environment };
+    }
+
+    // The XDG base directory specification requires relative paths to be ignored.
+    private static string? GetUserConfigFolder(Func<string, string?> environment) =>
+        environment("XDG_CONFIG_HOME") is { } config && Path.IsPathRooted(config) ? config
+            : environment("HOME") is { Length: > 0 } home ? Path.Combine(home, ".config") : null;
+}

@@ -1,0 +1,27 @@
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>Parses WEIGHTSWARM_DONATE, a comma-separated list of PATH=SIZE, or SIZE for the default folder.</summary>
+internal static class DonateEnvironmentVariable
+{
+    private const string Form = "write PATH=SIZE, such as /data=500GB, with commas between donations";
+
+    /// <summary>Returns the donations as written, with an empty path for the default folder, and any errors.</summary>
+    public static (List<(string Path, string Size)> Donations, List<string> Problems) Parse(string text)
+    {
+        var (donations, problems) = (new List<(string Path, string Size)>(), new List<string>());
+        foreach (var entry in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            var at = entry.LastIndexOf('=');
+            var (path, size) = (Normalise(entry[..Math.Max(0, at)].TrimEnd()), entry[(at + 1)..].TrimStart());
+            if (at < 0 ? SettingValueType.Size.Read(size) is null : !Path.IsPathRooted(path))
+                problems.Add($"'{entry}' is not a donation: {Form}");
+            else if (donations.Exists(other => other.Path == path))
+                problems.Add($"'{entry}' repeats a folder: give each folder one size");
+            else donations.Add((path, size));
+        }
+        return (donations, problems);
+    }
+
+    /// <summary>Returns a folder's path in the form in which two spellings of it compare equal.</summary>
+    public static string Normalise(string path) => Path.TrimEndingDirectorySeparator(path);
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Caches the info-hashes of a stored hybrid .torrent in a file beside it, which more than halves the hashing at
+/// startup. The file holds the v2, v1 and v1-only info-hashes, then the SHA-256 of those and of the .torrent's own
+/// hash. A missing or damaged file only costs the time to compute them again.
+/// </summary>
+internal static class InfoHashCacheFile
+{
+    private const int V1Bytes = 20, PayloadBytes = Hash256.Size + 2 * V1Bytes, FileBytes = PayloadBytes + Hash256.Size;
+
+    /// <summary>Returns the cached info-hashes of the .torrent with this SHA-256; null if there are none.</summary>
+    public static InfoHashes? TryRead(string path, Hash256 torrent)
+    {
+        if (FileMetadata.Read(path) is not { Kind: FileKind.File, Bytes: FileBytes }) return null;
+        try
+        {
+            var bytes = File.ReadAllBytes(path).AsSpan();
+            if (bytes.Length != FileBytes
+                || new Hash256(bytes[PayloadBytes..]) != GetChecksum(bytes[..PayloadBytes], torrent)) return null;
+            return new InfoHashes(
+                new Hash256(bytes[..Hash256.Size]), [.. bytes.Slice(Hash256.Size, V1Bytes)],
+                [.. bytes.Slice(Hash256.Size + V1Bytes, V1Bytes)]);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Writes the file without flushing it, and ignores failure. Skips a v2-only torrent.</summary>
+    public static void TryWrite(string path, Hash256 torrent, Metainfo metainfo)
+    {
+        if (!metainfo.IsHybrid) return;
+        byte[] payload = [.. metainfo.InfoHashV2.ToArray(), .. metainfo.InfoHashV1, .. metainfo.GetVersion1InfoHash()];
+        try
+        {
+            File.WriteAllBytes(path, [.. payload, .. GetChecksum(payload, torrent).ToArray()]);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next start computes the hashes again.
+        }
+    }
+
+    private static Hash256 GetChecksum(ReadOnlySpan<byte> payload, Hash256 torrent) =>
+        Hash256.Compute([.. payload, .. torrent.ToArray()]);
+}

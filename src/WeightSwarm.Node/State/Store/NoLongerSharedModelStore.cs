@@ -1,0 +1,54 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Stores the models that the owner has stopped sharing. Their replicas in donated folders are handed over to other
+/// nodes. Thread-safe.
+/// </summary>
+internal sealed class NoLongerSharedModelStore
+{
+    /// <summary>
+    /// The key prefix in the <c>meta</c> table for a model that is no longer shared. The value is the number of the
+    /// rule that declines the model.
+    /// </summary>
+    internal const string Prefix = "unshared:";
+
+    /// <summary>
+    /// The lowest number of a local rule, which refuses to host one model. Local rules are not published to the network
+    /// and do not count towards the maximum number of rules.
+    /// </summary>
+    internal const int FirstLocalRule = 100_001;
+
+    private readonly Database _database;
+
+    internal NoLongerSharedModelStore(Database database) => _database = database;
+
+    public IReadOnlySet<Hash256> List() => _database.Read(session => session.Query(
+        $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
+        .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
+
+    /// <summary>Returns the number of the rule against hosting a model; null if the model is shared.</summary>
+    internal int? GetRule(Hash256 model) => _database.Read(session => (int?)session.GetMeta(Prefix + model));
+
+    /// <summary>Durably marks a model as no longer shared, while the given rule against hosting it exists.</summary>
+    public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
+
+    /// <summary>
+    /// Marks a model as no longer shared and returns the number of the rule against hosting it. Creates an unpublished
+    /// rule if the model has none.
+    /// </summary>
+    internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
+    {
+        session.Execute(
+            $"INSERT OR IGNORE INTO meta (key, value) SELECT $key, max({FirstLocalRule}, coalesce(max(value), 0) + 1) "
+                + $"FROM meta WHERE key GLOB '{Prefix}*'", ("$key", Prefix + model));
+        return (int)session.GetMeta(Prefix + model)!.Value;
+    });
+
+    /// <summary>Lists the unpublished rules that each refuse to host one model. Model ids are in hex.</summary>
+    internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => _database.Read(session => session.Query(
+        $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
+            + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
+
+    /// <summary>Shares the model again. Does nothing if it is already shared.</summary>
+    public void Remove(Hash256 model) => _database.Write(session => session.SetMeta(Prefix + model, null));
+}

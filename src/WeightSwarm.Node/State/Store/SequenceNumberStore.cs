@@ -1,0 +1,84 @@
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Issues sequence numbers for this node's records: strictly increasing, close to the wall clock, and never reused,
+/// even after a crash. A block is reserved on disk before its first number is issued, and a restart continues above
+/// that block. Only <see cref="RewindTo"/> goes backwards. Thread-safe.
+/// </summary>
+internal sealed class SequenceNumberStore : ISequenceNumberSource
+{
+    /// <summary>
+    /// Sequence numbers reserved per disk write. They follow the clock in milliseconds, so there is at most about one
+    /// write per second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten
+    /// minutes.
+    /// </summary>
+    public const int BlockSize = 1024;
+
+    private readonly Database _database;
+    private readonly SequenceHighWaterMark _mark;
+    private readonly Lock _lock = new();
+    private long _last;
+    private long _reserved; // any lower number may have been issued
+
+    internal SequenceNumberStore(Database database, SequenceHighWaterMark mark)
+    {
+        (_database, _mark) = (database, mark);
+        var known = database.Read(session => session.Scalar("SELECT reserved FROM sequence")) ?? 0;
+        _reserved = Math.Max(known, mark.Read());
+        _last = Math.Max(0, _reserved - 1);
+    }
+
+    public ulong Last => (ulong)Volatile.Read(ref _last);
+
+    /// <summary>Reserves on disk and returns the next number: max(last + 1, <paramref name="unixMs"/>).</summary>
+    /// <exception cref="NodeStoreException">The reservation could not be written; no number was issued.</exception>
+    public ulong Next(long unixMs)
+    {
+        lock (_lock)
+        {
+            var next = Math.Max(checked(_last + 1), unixMs);
+            if (next >= _reserved) Reserve(checked(next + BlockSize));
+            _last = next;
+            return (ulong)next;
+        }
+    }
+
+    /// <summary>
+    /// Advances the sequence past a number found in one of this node's own records received from a peer, as happens
+    /// after the state folder is restored from a backup.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The number exceeds 2^62, so this node cannot have issued
+    /// it.</exception>
+    public void JumpAbove(ulong seq)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(seq, 1UL << 62);
+        lock (_lock)
+        {
+            if ((long)seq <= _last) return;
+            if ((long)seq >= _reserved) Reserve((long)seq + 1);
+            _last = (long)seq;
+        }
+    }
+
+    public void RewindTo(ulong seq)
+    {
+        lock (_lock)
+        {
+            if (seq >= (ulong)_last) return;
+            Reserve((long)seq + 1);
+            _last = (long)seq;
+        }
+    }
+
+    private void Reserve(long reserved)
+    {
+        _mark.Write(reserved);
+        _database.Write(
+            "INSERT INTO sequence (id, reserved) VALUES (1, $reserved) " +
+            "ON CONFLICT DO UPDATE SET reserved = excluded.reserved",
+            ("$reserved", reserved));
+        _reserved = reserved;
+    }
+}

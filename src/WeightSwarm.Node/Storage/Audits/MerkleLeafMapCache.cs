@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Caches, per model, which Merkle leaves belong to each slice, which is all that an auditor needs. The map is derived
+/// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
+/// Thread-safe.
+/// </summary>
+internal sealed class MerkleLeafMapCache(
+    ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmCoreWorkQueue inbox)
+{
+    private const int MaxCached = 64;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceMerkleLeafMap> _cache = [];
+
+    /// <summary>
+    /// Returns a model's map from slices to Merkle leaves; null if its manifest is unavailable or does not match its
+    /// catalogue entry.
+    /// </summary>
+    public async Task<SliceMerkleLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
+    {
+        var (entry, holders) = await inbox.QueryAsync(core => FindEntry(core, model), cancellation);
+        if (entry is null) return null;
+        lock (_lock)
+            if (_cache.TryGetValue((model, entry.PiecesPerSlice), out var cached))
+                return cached;
+        if (await GetManifestAsync(entry, holders, cancellation) is not { } manifest) return null;
+        var layout = SliceMerkleLeafMap.Create(manifest, entry);
+        // Answers cannot be verified if the manifest does not match the entry.
+        if (layout.Slices != entry.Slices) return null;
+        lock (_lock)
+        {
+            if (_cache.Count >= MaxCached) _cache.Clear();
+            _cache[(model, entry.PiecesPerSlice)] = layout;
+        }
+        return layout;
+    }
+
+    private async Task<Manifest?> GetManifestAsync(
+        Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        if (replica.GetContent(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
+            return content.Manifest;
+        var bytes = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, cancellation);
+        return bytes is null ? null : Manifest.Parse(bytes).Manifest;
+    }
+
+    private static (Entry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
+        core?.View?.Find(model) is { } seen
+            ? (seen.Entry, [.. seen.Holders.Select(h => h.Node).Where(n => n != core.Self)])
+            : (null, []);
+}

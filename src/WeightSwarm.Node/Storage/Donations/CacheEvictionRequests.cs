@@ -1,0 +1,25 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Requests eviction of cached slices to make space for the owner's downloads. Thread-safe.</summary>
+internal sealed class CacheEvictionRequests(CachedSliceStore store)
+{
+    private readonly ConcurrentQueue<(Guid Donation, long Bytes)> _requests = new();
+
+    /// <summary>Returns the size of a donated folder's cached slices: the most that eviction can free.</summary>
+    public long GetBytes(Guid donation) => store.GetStoredBytes(donation);
+
+    /// <summary>Requests evictions to leave this many bytes free. Callers repeat it until the space is free.</summary>
+    public void Request(Guid donation, long bytes) => _requests.Enqueue((donation, bytes));
+
+    /// <summary>Dequeues eviction requests, and returns a swarm core input for each that needs more space.</summary>
+    public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
+    {
+        while (_requests.TryDequeue(out var request))
+            if (getStatus(request.Donation) is { AcceptsSlices: true } status && status.AvailableBytes < request.Bytes)
+                yield return new(request.Bytes - status.AvailableBytes, store.ListStored(request.Donation));
+    }
+}

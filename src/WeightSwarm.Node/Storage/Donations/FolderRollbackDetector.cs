@@ -1,0 +1,101 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Whether a donated folder is older or newer than the database's records of it.</summary>
+internal enum FolderRollbackState
+{
+    InStep,
+    /// <summary>The disk was rolled back to a snapshot, or replaced with an older copy.</summary>
+    OlderThanDatabase,
+    /// <summary>The database was restored from a backup.</summary>
+    NewerThanDatabase,
+}
+
+/// <summary>
+/// Detects that a donated folder or the database was restored to an earlier state, using a counter kept in both. It is
+/// incremented when the folder appears, after data is stored and before data is deleted. Used only by the replica loop.
+/// </summary>
+internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationLedger ledger)
+{
+    private readonly HungFolderGuard _runner = new();
+    // Donations whose counter has been incremented since they appeared or last changed.
+    private readonly HashSet<Guid> _upToDate = [];
+
+    /// <summary>Compares an available folder's marker file, as read for its status, with the database.</summary>
+    public FolderRollbackState Compare(DonatedFolderStatus status)
+    {
+        var (min, max) = store.GetGenerations(status.Donation.Id);
+        return status.Generation < min ? FolderRollbackState.OlderThanDatabase
+            : status.Generation > max ? FolderRollbackState.NewerThanDatabase : FolderRollbackState.InStep;
+    }
+
+    /// <summary>Saves the marker file's counter as valid. First mark all of the folder's data as unverified.</summary>
+    public void Accept(DonatedFolderStatus status)
+    {
+        var id = status.Donation.Id;
+        var max = status.IsWritable ? Math.Max(status.Generation, store.GetGenerations(id).Max) : status.Generation;
+        store.SaveGenerations(id, status.Generation, max);
+        MarkChanged(id);
+    }
+
+    /// <summary>Schedules an increment for the next <see cref="Update"/>.</summary>
+    public void MarkChanged(Guid donation) => _upToDate.Remove(donation);
+
+    /// <summary>Increments the counter if it is due. After a failed write, it stays due.</summary>
+    public void Update(DonatedFolderStatus status)
+    {
+        if (!status.IsWritable) MarkChanged(status.Donation.Id);
+        else if (!_upToDate.Contains(status.Donation.Id) && Compare(status) == FolderRollbackState.InStep)
+            Increment(status);
+    }
+
+    /// <summary>
+    /// Increments the counter now, so that an older backup of the database cannot claim deleted data.
+    /// </summary>
+    /// <exception cref="IOException">The folder is unavailable, read-only or out of step with the database, so nothing
+    /// in it may be deleted.</exception>
+    public void IncrementBeforeDeletion(Guid donation)
+    {
+        if (ledger.GetStatus(donation) is not { IsWritable: true } status
+            || Compare(status) != FolderRollbackState.InStep)
+            throw new IOException("its donation is unavailable, read-only or waiting to be verified");
+        // On a full volume the deletion has to come first.
+        if (Increment(status) is { } error && !DiskErrorClassifier.IsNoSpace(error))
+            throw new IOException(error.Message, error);
+    }
+
+    /// <summary>
+    /// Returns the error, or null on success. The database accepts both old and new counter values during the write.
+    /// </summary>
+    private Exception? Increment(DonatedFolderStatus status)
+    {
+        var donation = status.Donation;
+        var next = Math.Max(status.Generation + 1, store.GetGenerations(donation.Id).Max);
+        MarkChanged(donation.Id);
+        store.SaveGenerations(donation.Id, status.Generation, next);
+        try
+        {
+            if (_runner.Run(donation.Path, () => WriteMarker(status, next)) is null)
+                return new IOException($"the volume of {donation.Path} is not responding");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return e;
+        }
+        store.SaveGenerations(donation.Id, next, next);
+        _upToDate.Add(donation.Id);
+        return null;
+    }
+
+    private static DonatedFolderMarkerFile WriteMarker(DonatedFolderStatus status, long next)
+    {
+        var donation = status.Donation;
+        var marker = DonatedFolderMarkerFile.Read(donation.Path);
+        if (marker is null || (marker.Donation, marker.Generation) != (donation.Id, status.Generation))
+            throw new IOException($"the disk at {donation.Path} has just been replaced");
+        (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
+        return marker;
+    }
+}

@@ -1,0 +1,228 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Moves;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Gives donated space back to its owner: plans moves to other donations, tells the planner how much more to free, and
+/// unregisters a donated folder once it is empty. <para> The folder may hold models that were removed from the
+/// catalogue. No peer will copy them, so waiting would never end, but removal from the catalogue does not authorise
+/// deletion. Their files are left to the owner. So are spare copies of a model that this node serves from another
+/// folder, because the network does not know about them. If a model is withdrawn after the owner asked for the space
+/// back, the node waits for the owner to decide. </para>
+/// </summary>
+internal sealed partial class DonatedSpaceReclaimer(
+    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
+    ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
+    DonatedDataEraser eraser, FileDeduplicator merger, StopSharingModelOperation unsharing,
+    UncataloguedModelEvictor unlisted,
+    ILogger<DonatedSpaceReclaimer> log)
+{
+    private const int MaxListed = 5;
+
+    // For each returning donation, the monotonic time (ms) since which it has held only unlisted models.
+    private readonly Dictionary<Guid, long> _onlyUnlistedSinceMs = [];
+    private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
+    // Donations whose usage is final: filled holes are punched and identical files are merged.
+    private readonly HashSet<Guid> _measured = [];
+    private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
+
+    /// <summary>
+    /// Works out how much space must be freed in each donated folder. Returns the moves to other donations that free
+    /// some of it, and asks the swarm core to hand the rest over to peers.
+    /// </summary>
+    public IReadOnlyList<SliceMove> PublishDemands(
+        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, bool isClockSuspect)
+    {
+        // Without a network there are no peers to drain to.
+        var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
+        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs);
+        List<FreeUpSpaceRequest?> all = [];
+        foreach (var status in donations)
+        {
+            all.Add(unsharing.GetDemand(status));
+            var isMeasured = IsMeasured(status);
+            if (_lowSpace.Apply(status.Donation.Id, GetDemand(status, drain), timings) is { } demand
+                && (isMeasured || demand.Bytes == long.MaxValue))
+                all.Add(planner.Plan(status, demand, useOtherDonations: drain is null));
+        }
+        holdings.PlannedMoveBytes = planner.PlannedBytes;
+        ImmutableArray<FreeUpSpaceRequest> demands = [.. all.OfType<FreeUpSpaceRequest>()];
+        unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
+        demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
+        if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.FreeSpaceRequestsChanged(demands));
+        _lastDemands = demands;
+        return planner.Moves;
+    }
+
+    /// <summary>
+    /// Whether a donated folder's disk usage is reliable enough to enforce its quota. Copying a folder can expand its
+    /// sparse files and hard links, which inflates the usage until the first scan and deduplication have finished.
+    /// </summary>
+    public bool IsMeasured(DonatedFolderStatus status)
+    {
+        var id = status.Donation.Id;
+        if (status.State == DonatedFolderState.Away) _measured.Remove(id);
+        else if (!_measured.Contains(id) && !merger.IsPending(id)
+            && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending)) _measured.Add(id);
+        return _measured.Contains(id);
+    }
+
+    private FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status, NodeDrainRequest? drain) =>
+        SpaceToFreeCalculator.Compute(
+            status, table.GetReclaimableBytes(status.Donation.Id), drain,
+            id => table.GetHeldSlices(id, withDuplicates: true)) is { } demand
+            ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
+
+    /// <summary>
+    /// Sets <see cref="ModelFolderFlag.Handover"/> on catalogued models in donated folders that the owner wants back.
+    /// Call it before updating which models are in the catalogue.
+    /// </summary>
+    public void MarkHandovers()
+    {
+        var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
+        var marks = store.Models.Marks;
+        var marked = marks.List(ModelFolderFlag.Handover).ToHashSet();
+        if (returning.Count == 0 && marked.Count == 0) return;
+        foreach (var (replica, folder) in table.ListFolders())
+        {
+            var (key, isReturning) = (folder.Key, returning.Contains(folder.Donation));
+            if (!isReturning && marked.Contains(key)) marks.Clear(key, ModelFolderFlag.Handover);
+            if (isReturning && replica.Listing == ModelCatalogueState.Catalogued && !marked.Contains(key))
+                marks.Set(key, ModelFolderFlag.Handover);
+        }
+    }
+
+    /// <summary>Unregisters the donated folders that their owner asked to have back and are now empty.</summary>
+    public async Task FinishReturnAsync(
+        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
+    {
+        foreach (var status in donations.Where(s => !s.Donation.Returning))
+            warnings.Clear(new ReplicaWarnings.LeftoverFilesWarningKey(status.Donation.Path));
+        foreach (var status in donations.Where(s => s.State == DonatedFolderState.Returning))
+            await FinishReturnAsync(status, timings, stopping);
+    }
+
+    /// <summary>
+    /// Immediately deletes incomplete data in a donated folder that the owner wants back, and unregisters the folder
+    /// once it is empty.
+    /// </summary>
+    private async Task FinishReturnAsync(DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
+    {
+        var donation = status.Donation;
+        foreach (var (replica, folder) in table.ListFolders(donation.Id))
+            // An uncatalogued model's only folder may hold more than the database knows.
+            if (replica.IsShared || replica.Folders.Length > 1)
+                await eraser.RemoveIfEmptyAsync(replica, folder, stopping);
+        var left = await LeaveBehindAsync(status, timings, stopping);
+        if (left.Count > 0) WarnOfLeftFiles(donation.Path, left);
+        if (table.ListFolders(donation.Id).Count > 0 || !ledger.Forget(donation.Id)) return;
+        warnings.ClearFolder(donation.Path);
+        warnings.Clear(new ReplicaWarnings.FullVolumeWarningKey(donation.Id));
+        if (left.Count == 0) LogReturned(donation.Path);
+    }
+
+    /// <summary>
+    /// Stops managing the models that no peer will copy, once they are all that is left in the donated folder, and
+    /// returns their descriptions. Waits a while first, because catalogue entries arrive some time after startup.
+    /// </summary>
+    private async Task<List<string>> LeaveBehindAsync(
+        DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
+    {
+        var (donation, localModels) = (status.Donation, locals.ListInDonation(status.Donation.Id));
+        // Nothing can be deleted from a read-only disk, so it is finished once its slices are held elsewhere.
+        var isReadOnly = status.Fault?.Cause == DonatedFolderFaultCause.ReadOnly;
+        var handedOver = localModels.Where(m => isReadOnly && IsHandedOver(m)).ToList();
+        var others = localModels.Except(handedOver).ToList();
+        if (localModels.Count == 0 || !await AreUnlistedAsync(others, stopping)
+            || others.Exists(m => MustWaitFor(donation, m)))
+        {
+            _onlyUnlistedSinceMs.Remove(donation.Id);
+            return [];
+        }
+        var now = clock.Now.MonotonicMs;
+        _onlyUnlistedSinceMs.TryAdd(donation.Id, now);
+        if (now - _onlyUnlistedSinceMs[donation.Id] < timings.StartupQuietMs) return [];
+        _onlyUnlistedSinceMs.Remove(donation.Id);
+        List<string> left = [];
+        foreach (var local in others) left.Add(await LeaveBehindAsync(local, stopping));
+        foreach (var local in handedOver) await LeaveBehindAsync(local, stopping);
+        return left;
+    }
+
+    private Task<bool> AreUnlistedAsync(IReadOnlyList<LocalModelFolder> localModels, CancellationToken stopping)
+    {
+        // Incomplete slices cannot be handed over either.
+        var models = localModels.Where(m => FindServedElsewhere(m) is null)
+            .Where(m => !m.Verified.IsEmpty || store.Models.Marks.GetPartial(m.Key).IsEmpty)
+            .Select(m => m.Key.Model).ToList();
+        return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
+    }
+
+    private bool IsHandedOver(LocalModelFolder local) => local.Verified.IsEmpty
+        && (table.Find(local.Key) is not var (replica, folder)
+            || !folder.Scan.IsPending
+            && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
+
+    /// <summary>Returns the replica served from the owner's files if it has all the folder's slices, or null.</summary>
+    private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
+        table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
+            && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
+
+    /// <summary>
+    /// Whether this model delays returning the folder to its owner, because of trashed slices, a deadline, running work
+    /// or a pending decision by the owner.
+    /// </summary>
+    private bool MustWaitFor(Donation donation, LocalModelFolder local)
+    {
+        if (store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)) return true;
+        if (table.Find(local.Key) is not var (replica, folder)) return false;
+        if (replica.IsBusy || folder.Scan.IsPending || !replica.Moving.IsEmpty) return true;
+        if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
+            return store.Trash.ListSlices(local.Key).Count > 0;
+        return donation.DeadlineMs is not null
+            || replica.Listing != ModelCatalogueState.Local
+            && store.Models.Marks.Has(local.Key, ModelFolderFlag.Handover);
+    }
+
+    /// <summary>Removes a model's folder from the database and the BitTorrent engine. No files are touched.</summary>
+    private async Task<string> LeaveBehindAsync(LocalModelFolder local, CancellationToken stopping)
+    {
+        var name = store.Entries.Get(local.Key.Model)?.Model ?? local.Key.Model.ToString();
+        var reason = FindServedElsewhere(local) is { } served ? $"served from {served.Folders[0].Key.Folder}"
+            : local.Verified.IsEmpty ? "incomplete" : "no longer in the catalogue";
+        await loader.ReloadAsync([local.Key.Model], whileUnloaded: () => locals.Forget(local.Key), stopping);
+        return $"{name} in {local.Key.Folder} ({reason})";
+    }
+
+    private void WarnOfLeftFiles(string path, List<string> left)
+    {
+        var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
+        var listed = string.Join(", ", left.Take(MaxListed)) + more;
+        warnings.Set(new ReplicaWarnings.LeftoverFilesWarningKey(path),
+            $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
+            $"{listed}",
+            $"They may be the last copy: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
+            "`weightswarm " +
+            $"donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again",
+            isResolved: () => !DonatedFolderStructure.HasModels(path));
+        LogFilesLeft(path, listed);
+    }
+
+    [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: this node no longer stores anything there")]
+    private partial void LogReturned(string path);
+
+    [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files remain there: {Models}")]
+    private partial void LogFilesLeft(string path, string models);
+}

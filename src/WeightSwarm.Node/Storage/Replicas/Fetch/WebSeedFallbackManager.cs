@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+
+/// <summary>
+/// Fetches a model from its download origin (the URL where it was published) while too few nodes have it. Pieces are
+/// verified as from any peer, and the origin never counts as a replica.
+/// </summary>
+internal sealed class WebSeedFallbackManager(
+    SwarmCoreWorkQueue inbox, WebSeedRegistry origins, WebSeedProxyServer shim, TorrentEngineHost host,
+    SliceFetcher fetcher)
+{
+    private ImmutableSortedSet<Hash256> _usable = [];
+    // The catalogue that _usable was derived from; default if it must be derived again.
+    private ImmutableArray<ModelReplicationSnapshot> _models;
+
+    /// <summary>Clears the record of download origins reported to the swarm core, after that is replaced.</summary>
+    public void Reset() => (_usable, _models) = ([], default);
+
+    /// <summary>
+    /// Tells the planner which models can be fetched from their download origin, so that it does not wait for a peer
+    /// that holds them.
+    /// </summary>
+    public async Task PublishUsableAsync(CancellationToken stopping)
+    {
+        var (models, timings) = await inbox.QueryAsync(
+            core => (core?.View?.Models ?? [], core?.Charter?.Policy.Timings ?? TimingProfile.Real), stopping);
+        origins.Timings = timings;
+        // Without a backoff, only a change in the catalogue can change the result.
+        var hasBackoff = origins.HasBackoff;
+        var isSame = !hasBackoff && HaveSameEntries(models, _models);
+        _models = hasBackoff ? default : models;
+        if (isSame) return;
+        var usable = models.Select(model => model.Entry).Where(entry => entry.Active && origins.IsUsable(entry))
+            .Select(entry => entry.ModelId).ToImmutableSortedSet();
+        if (usable.SetEquals(_usable)) return;
+        _usable = usable;
+        inbox.Post(new CoreInput.UsableWebSeedsChanged(usable));
+    }
+
+    /// <summary>Adds or removes the download origin as a source for a model that is being fetched.</summary>
+    public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
+        replica.Origin ??= new WebSeedAttacher(origins, shim, host.Engine);
+        var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
+            ModelSourcePeerFinder.GetScarceSlices(core, replica.Entry.ModelId),
+            ModelSourcePeerFinder.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
+        var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
+        await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
+        if (origins.IsUsable(replica.Entry)) return;
+        // No source is left, so free the space for slices that can be fetched.
+        foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Repairing.Contains(s)))
+            await fetcher.CancelFetchAsync(replica, slice, stopping);
+    }
+
+    private static bool HaveSameEntries(
+        ImmutableArray<ModelReplicationSnapshot> now, ImmutableArray<ModelReplicationSnapshot> before) =>
+        now == before || !before.IsDefault && now.Length == before.Length
+        && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry));
+}

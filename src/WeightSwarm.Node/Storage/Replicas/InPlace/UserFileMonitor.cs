@@ -1,0 +1,158 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// Detects when the owner's files that are served in place change, shrink, disappear or return: immediately through
+/// inotify(7), or otherwise (a network volume, a renamed ancestor folder) within a minute by polling their metadata.
+/// One change is often followed by another, so the polling interval starts short after a change and then backs off.
+/// </summary>
+internal sealed partial class UserFileMonitor : BackgroundLoop
+{
+    private static readonly TimeSpan _maxPollInterval = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _minPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _minGap = TimeSpan.FromMilliseconds(200);
+
+    private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE from inotify(7)
+
+    private readonly LocalModelFolderStore _models;
+    private readonly ReplicaWorkQueue _queue;
+    private readonly UserFileChangeTracker _findings;
+    private readonly Clock _clock;
+    private readonly ILogger<UserFileMonitor> _log;
+    private readonly Dictionary<WatchedFolder, FileSystemWatcher> _watchers = [];
+
+    // Folders that could not be watched. They are not retried in this run, because other programs need watches too.
+    private readonly ConcurrentDictionary<WatchedFolder, bool> _unwatchable = [];
+    private int _moved, _hasLogged;
+
+    public UserFileMonitor(
+        NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker findings, Clock clock,
+        BackgroundFailureHandler failure, ILogger<UserFileMonitor> log)
+        : base(failure) =>
+        (_models, _queue, _findings, _clock, _log) = (store.Models, queue, findings, clock, log);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        var wait = _minPollInterval;
+        var wasSignalled = true;
+        while (true)
+        {
+            var isChanged = CheckFolders();
+            // Watchers can silently stop working after a folder is renamed.
+            if (isChanged && !wasSignalled) Interlocked.Exchange(ref _moved, 1);
+            wait = wasSignalled
+                ? _minPollInterval : Backoff.Next(wait, _maxPollInterval);
+            await Task.Delay(_minGap, _clock.Time, stopping);
+            wasSignalled = await WaitForSignalAsync(wait, stopping);
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            foreach (var watcher in _watchers.Values)
+                watcher.Dispose();
+        base.Dispose(disposing);
+    }
+
+    /// <summary>Waits for a change notification; returns false on timeout.</summary>
+    private async Task<bool> WaitForSignalAsync(TimeSpan wait, CancellationToken stopping)
+    {
+        using var timeout = new CancellationTokenSource(wait, _clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
+        try
+        {
+            await _queue.InPlaceSignals.ReadAsync(linked.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Queues a check of each folder that differs from its last known state; false if none does.</summary>
+    private bool CheckFolders()
+    {
+        var isChanged = false;
+        var locals = _models.List().Where(model => model.InPlace).ToList();
+        UpdateWatchers(locals);
+        foreach (var local in locals)
+        {
+            if (_findings.Matches(local.Key, SeededUserFolder.FindChanges(local.Key.Folder, local.Files))) continue;
+            _queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
+            isChanged = true;
+        }
+        return isChanged;
+    }
+
+    private void UpdateWatchers(List<LocalModelFolder> locals)
+    {
+        var wanted = WatchedFolderSelector.List(locals);
+        var moved = Interlocked.Exchange(ref _moved, 0) != 0;
+        foreach (var folder in _watchers.Keys
+            .Where(folder => moved || !wanted.Contains(folder) || _unwatchable.ContainsKey(folder)).ToList())
+        {
+            _watchers.Remove(folder, out var watcher);
+            watcher!.Dispose();
+        }
+        foreach (var folder in wanted)
+            if (!_watchers.ContainsKey(folder) && !_unwatchable.ContainsKey(folder) && Directory.Exists(folder.Path))
+                StartWatcher(folder);
+    }
+
+    private void StartWatcher(WatchedFolder folder)
+    {
+        try
+        {
+            var watcher = new FileSystemWatcher(folder.Path)
+            {
+                Filter = folder.Name,
+                IncludeSubdirectories = folder.IsRecursive,
+                NotifyFilter = NotifyFilters.FileName | NotifyFilters.DirectoryName | NotifyFilters.LastWrite
+                    | NotifyFilters.Size | NotifyFilters.Attributes,
+            };
+            watcher.Changed += (_, _) => _queue.SignalInPlace();
+            watcher.Created += (_, _) => OnEntryChanged(folder);
+            watcher.Deleted += (_, _) => OnEntryChanged(folder);
+            watcher.Renamed += (_, _) => OnEntryChanged(folder);
+            watcher.Error += (_, error) => OnWatcherError(folder, error.GetException());
+            watcher.EnableRaisingEvents = true;
+            _watchers[folder] = watcher;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            OnWatchRejected(folder, e);
+        }
+    }
+
+    private void OnWatcherError(WatchedFolder folder, Exception problem)
+    {
+        if (problem is IOException { HResult: NoMoreWatches or NoMoreInstances }) OnWatchRejected(folder, problem);
+        // Events were lost, or the folder was removed.
+        else OnEntryChanged(folder);
+    }
+
+    // The stamps are still polled.
+    private void OnWatchRejected(WatchedFolder folder, Exception problem)
+    {
+        _unwatchable[folder] = true;
+        if (Interlocked.Exchange(ref _hasLogged, 1) == 0) LogNotWatched(folder.Path, problem.Message);
+    }
+
+    // A watcher on a removed folder does not see the folder that replaces it.
+    private void OnEntryChanged(WatchedFolder folder)
+    {
+        if (folder.Name.Length > 0) Interlocked.Exchange(ref _moved, 1);
+        _queue.SignalInPlace();
+    }
+
+    [LoggerMessage(2045, LogLevel.Warning,
+        "Cannot watch {Folder}; this and any other unwatchable folders will be checked every minute instead: " +
+        "{Problem}")]
+    private partial void LogNotWatched(string folder, string problem);
+}

@@ -1,0 +1,39 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Holds back fetches at startup until the catalogue has arrived and the disks have been searched for replicas that the
+/// database lacks. After a database loss, only the catalogue can identify those replicas, and the planner would
+/// otherwise fetch them again.
+/// </summary>
+internal sealed class StartupFetchGate(
+    SwarmCoreWorkQueue inbox, OnDemandDiskScanner disks, Clock clock, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await clock.WaitForPollAsync(_pollInterval, stopping);
+            if (await inbox.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
+                is not { } waiting) continue;
+            try
+            {
+                await disks.FindUnrecordedAsync(stopping);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or Torrent.TorrentEngineException)
+            {
+                // Retried on the next tick. The core stops waiting when its quiet period ends.
+                continue;
+            }
+            // After a switch of networks, the search must be repeated with the new catalogue.
+            if (await inbox.QueryAsync(core => core == waiting, stopping))
+                inbox.Post(new CoreInput.ReplicaSearchStateChanged(IsPending: false));
+        }
+    }
+}

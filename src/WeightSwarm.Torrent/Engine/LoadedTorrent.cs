@@ -1,0 +1,226 @@
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>A torrent that is loaded in libtorrent, with its managed state. Each reload creates a new one.</summary>
+internal sealed class LoadedTorrent
+{
+    private readonly Lock _lock = new();
+    private readonly bool[] _announced;
+    private int _removing;
+    private bool _isFrozen;
+    private bool _checking = true;
+    private bool _finishedWhileChecking;
+    private string _error = "";
+
+    public LoadedTorrent(
+        NativeTorrent native, RegisteredTorrent owner, TorrentSpec spec, MerkleTreeMemoryBudget trees,
+        TorrentMemoryLimits limits)
+    {
+        Native = native;
+        Owner = owner;
+        Usage = new TorrentActivityTracker(limits.Time);
+        Fetched = new MerkleTreeReservations(owner, trees, limits);
+        ReadOnly = spec.ReadOnly;
+        AdditionId = spec.AdditionId;
+        _announced = new bool[owner.Pieces];
+    }
+
+    public NativeTorrent Native { get; }
+    public RegisteredTorrent Owner { get; }
+    public TorrentActivityTracker Usage { get; }
+    public MerkleTreeReservations Fetched { get; }
+    public string Key => Owner.Key;
+    public bool ReadOnly { get; }
+    public long AdditionId { get; }
+    public int Pieces => _announced.Length;
+
+    public FlushWaitQueue Flushes { get; } = new();
+    public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
+    public bool IsRemoving => Volatile.Read(ref _removing) != 0;
+
+    /// <summary>The error that stopped the torrent; empty if there is none.</summary>
+    public string Error
+    {
+        get
+        {
+            lock (_lock)
+                return _error;
+        }
+    }
+
+    /// <summary>Whether the torrent's files are being checked.</summary>
+    public bool IsChecking
+    {
+        get
+        {
+            lock (_lock)
+                return _checking;
+        }
+    }
+
+    /// <summary>Marks pieces as already verified and reported. Call before adding the torrent to libtorrent.</summary>
+    public void Trust(RunLengthPieceMap have, bool checksFiles)
+    {
+        have.ToFlags().CopyTo(_announced, 0);
+        _checking = checksFiles;
+    }
+
+    /// <summary>Whether a range of pieces has one that is wanted and not verified.</summary>
+    public bool Lacks(RunLengthPieceMap priorities, int start, int end)
+    {
+        lock (_lock)
+            return priorities.HasSetPieceMissingFrom(_announced, start, end);
+    }
+
+    /// <summary>
+    /// Prepares for unloading: stops piece-verified events and returns the pieces reported so far. Returns null while
+    /// the files are being checked, or if an error may have prevented verified pieces from being written.
+    /// </summary>
+    public RunLengthPieceMap? TryFreeze()
+    {
+        lock (_lock)
+        {
+            if (_checking || _error.Length > 0 && Fetched.Any)
+                return null;
+            _isFrozen = true;
+            return RunLengthPieceMap.Encode(_announced);
+        }
+    }
+
+    /// <summary>Removes the torrent from libtorrent. The task completes when its files are closed.</summary>
+    public Task RemoveAsync()
+    {
+        if (Interlocked.Exchange(ref _removing, 1) == 0)
+        {
+            Native.Remove();
+            Fail(new TorrentEngineException($"Torrent {Key} was removed."));
+        }
+        return Removed.Task;
+    }
+
+    public void Recheck()
+    {
+        StartCheck();
+        Native.Recheck(ReadOnly);
+    }
+
+    /// <summary>Starts a full recheck of the files, after which every verified piece is reported again.</summary>
+    public void StartCheck()
+    {
+        lock (_lock)
+        {
+            _checking = true;
+            _isFrozen = false;
+            _finishedWhileChecking = false;
+            _error = "";
+            Array.Clear(_announced);
+        }
+    }
+
+    /// <summary>
+    /// Ends a check of the torrent's files. Returns the verified pieces to report to callers, and whether a
+    /// torrent-finished event was deferred.
+    /// </summary>
+    public (List<int> Pieces, bool Finished) EndCheck(bool[] have)
+    {
+        lock (_lock)
+        {
+            _checking = false;
+            for (var piece = 0; piece < have.Length; piece++)
+                _announced[piece] &= have[piece];
+            return (CollectUnannounced(have), _finishedWhileChecking);
+        }
+    }
+
+    /// <summary>
+    /// Whether a verified piece should be reported to callers now. While the files are being checked, reports wait
+    /// until the check ends.
+    /// </summary>
+    public bool TryAnnounce(int piece)
+    {
+        lock (_lock)
+        {
+            if (_checking || _isFrozen || _announced[piece])
+                return false;
+            return _announced[piece] = true;
+        }
+    }
+
+    /// <summary>Returns the downloaded pieces that went unreported because libtorrent dropped alerts.</summary>
+    public List<int> CatchUp(bool[] have)
+    {
+        lock (_lock)
+            return _checking || _isFrozen ? [] : CollectUnannounced(have);
+    }
+
+    /// <summary>Records that the download has finished. Returns true if the event should be published now.</summary>
+    public bool Finish()
+    {
+        lock (_lock)
+        {
+            _finishedWhileChecking |= _checking;
+            return !_checking;
+        }
+    }
+
+    /// <summary>Records that the torrent has stopped. Returns true for the first report.</summary>
+    public bool Stop(string error)
+    {
+        lock (_lock)
+        {
+            var first = _error.Length == 0;
+            _error = error;
+            return first;
+        }
+    }
+
+    /// <summary>Fails all current and future calls that wait on this torrent.</summary>
+    public void Fail(Exception error)
+    {
+        Flushes.Fail(error);
+    }
+
+    public TorrentStatus GetStatus()
+    {
+        var native = Native.GetStatus();
+        var stopped = native.ErrorCode != 0 || native.IsStopped(ReadOnly);
+        var error = Error is { Length: > 0 } known ? known : native.GetErrorText();
+        return new TorrentStatus(
+            Key, stopped ? TorrentState.Error : (TorrentState)native.State, stopped ? error : "", native.Peers,
+            native.DownloadRate, native.UploadRate, native.TotalWanted, native.TotalWantedDone,
+            native.TotalDownloaded, native.TotalUploaded);
+    }
+
+    /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
+    public async Task FlushAsync(CancellationToken cancellation)
+    {
+        var done = Flushes.Enqueue();
+        await Task.Run(Native.Flush, CancellationToken.None).ConfigureAwait(false);
+        await done.WaitAsync(cancellation).ConfigureAwait(false);
+        ThrowIfStopped();
+    }
+
+    // After a file error, verified pieces may not have reached the files.
+    private void ThrowIfStopped()
+    {
+        if (Error is { Length: > 0 } error)
+            throw new TorrentEngineException(
+                $"Torrent {Key} has stopped: {error}. Remove the cause, then check it again.");
+    }
+
+    private List<int> CollectUnannounced(bool[] have)
+    {
+        var found = new List<int>();
+        for (var piece = 0; piece < have.Length; piece++)
+        {
+            if (!have[piece] || _announced[piece])
+                continue;
+            _announced[piece] = true;
+            found.Add(piece);
+        }
+        return found;
+    }
+}

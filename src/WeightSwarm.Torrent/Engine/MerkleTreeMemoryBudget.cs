@@ -1,0 +1,48 @@
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// Limits the memory of the Merkle trees that libtorrent builds for the files it fetches: 4 to 8 MB per GB, whatever
+/// part of the file is wanted. Torrents wait their turn in order of arrival. Thread-safe.
+/// </summary>
+internal sealed class MerkleTreeMemoryBudget(long maxBytes)
+{
+    private readonly List<RegisteredTorrent> _waiting = [];
+    private long _usedBytes;
+
+    /// <summary>The torrents that are waiting, the next one first.</summary>
+    public RegisteredTorrent[] Waiting
+    {
+        get
+        {
+            lock (_waiting) return [.. _waiting];
+        }
+    }
+
+    /// <summary>
+    /// Takes memory for one tree, or queues the torrent. A tree larger than the budget is admitted when it is the only
+    /// one.
+    /// </summary>
+    public bool TryTake(RegisteredTorrent torrent, long bytes)
+    {
+        lock (_waiting)
+        {
+            if ((_waiting.Count == 0 || _waiting[0] == torrent) && (_usedBytes == 0 || _usedBytes + bytes <= maxBytes))
+            {
+                _usedBytes += bytes;
+                return true;
+            }
+            if (!_waiting.Contains(torrent)) _waiting.Add(torrent);
+            return false;
+        }
+    }
+
+    public void StopWaiting(RegisteredTorrent torrent)
+    {
+        lock (_waiting) _waiting.Remove(torrent);
+    }
+
+    public void Release(long bytes)
+    {
+        lock (_waiting) _usedBytes -= bytes;
+    }
+}

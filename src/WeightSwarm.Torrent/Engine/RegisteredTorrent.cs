@@ -1,0 +1,388 @@
+using System.Net;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// A torrent that was added to the engine. If it has a <see cref="OnDiskMetainfo"/>, it moves between loaded (in
+/// libtorrent), unloading and idle; otherwise it is always loaded. Its settings are kept here and reapplied on each
+/// load, so that no call has to wait for an unload, which may hang on a disk. Thread-safe.
+/// </summary>
+internal sealed class RegisteredTorrent
+{
+    private const byte NormalPriority = 4;
+
+    // The network thread must not wait long, because the holder of the lock may be waiting for that thread.
+    private static readonly TimeSpan _networkThreadWait = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly TorrentTable _table;
+    private readonly TorrentSpec _spec;
+    private readonly RunLengthPieceMap _folders;
+    private readonly List<string> _webSeeds = [];
+    private readonly List<IPEndPoint> _pendingPeers = [];
+    private RunLengthPieceMap _priorities;
+    // The verified pieces while the torrent is not loaded.
+    private volatile RunLengthPieceMap _have;
+    private volatile LoadedTorrent? _loaded;
+    private LoadedTorrent? _unloading;
+    private Task _unloaded = Task.CompletedTask;
+    private NativeTorrent? _placeholder;
+    private (long Downloaded, long Uploaded) _earlier;
+    // Where the search for files to fetch starts, so that each gets a turn at the tree budget.
+    private int _firstPiece;
+    private int _flushes;
+    private bool _isStarted, _isRemoved;
+
+    public RegisteredTorrent(TorrentTable table, TorrentSpec spec, string key, int pieces)
+    {
+        (_table, Key, Pieces) = (table, key, pieces);
+        _spec = spec with
+        {
+            Metainfo = default,
+            PiecePriorities = default,
+            PieceFolders = default,
+            VerifiedPieces = [],
+        };
+        _folders = RunLengthPieceMap.Encode(spec.PieceFolders.Span);
+        _priorities = RunLengthPieceMap.Encode(spec.PiecePriorities.IsEmpty
+            ? Enumerable.Repeat(NormalPriority, pieces).ToArray() : spec.PiecePriorities.Span);
+        _have = RunLengthPieceMap.Encode(spec.VerifiedPieces as bool[] ?? [.. spec.VerifiedPieces]);
+        Bytes = Stored is null ? 0 : TorrentMemoryEstimate.ForTorrent(Stored, pieces);
+    }
+
+    public string Key { get; }
+    public int Pieces { get; }
+    public OnDiskMetainfo? Stored => _spec.Stored;
+    public bool IsPrivate => _spec.Private;
+
+    /// <summary>The estimated memory while loaded; 0 for a torrent that cannot be unloaded.</summary>
+    public long Bytes { get; }
+
+    /// <summary>The torrent in libtorrent; null while it is unloading or idle.</summary>
+    public LoadedTorrent? Loaded => _loaded;
+
+    /// <summary>Whether any piece is wanted and missing.</summary>
+    public bool IsFetching
+    {
+        get
+        {
+            lock (_lock) return IsFetchingIn(0, Pieces);
+        }
+    }
+
+    /// <summary>Loads a new torrent with a check of its files, or leaves it idle if the caller allows that.</summary>
+    /// <returns>Whether it was loaded.</returns>
+    /// <exception cref="TorrentEngineException">The .torrent is unreadable or libtorrent rejects it.</exception>
+    public bool Start(TorrentSpec spec)
+    {
+        lock (_lock)
+        {
+            _isStarted = true;
+            if (spec is { Stored: not null, StartsIdle: true, VerifiedPieces.Count: > 0 } && !IsFetchingIn(0, Pieces))
+                return false;
+            try
+            {
+                Load(spec.ReadMetainfo(), checksFiles: true, requester: null);
+                return true;
+            }
+            catch (IOException error)
+            {
+                throw new TorrentEngineException($"Cannot read torrent {Key}: {error.Message}", error);
+            }
+        }
+    }
+
+    /// <summary>Loads an idle torrent. Returns whether it is loaded afterwards.</summary>
+    public bool TryLoad(IPAddress? requester = null)
+    {
+        lock (_lock) return EnsureLoaded(requester) is not null;
+    }
+
+    /// <summary>Whether the torrent is not loaded and has something to serve. Never blocks.</summary>
+    public bool IsWorthLoading => _loaded is null && _have.CountSet() > 0;
+
+    /// <summary>Loads an idle torrent that a peer's handshake requests. Runs on libtorrent's network thread.</summary>
+    public void LoadForHandshake(IPAddress requester, byte[] metainfo)
+    {
+        if (!_lock.TryEnter(_networkThreadWait)) return;
+        try
+        {
+            EnsureLoaded(requester, metainfo);
+        }
+        finally
+        {
+            _lock.Exit();
+        }
+    }
+
+    /// <summary>
+    /// Starts unloading the torrent unless it is in use; <paramref name="reloads"/> requests a reload.
+    /// </summary>
+    public bool TryUnload(TorrentStatus status, bool reloads)
+    {
+        lock (_lock)
+        {
+            if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
+                || torrent.TryFreeze() is not { } have) return false;
+            (_have, _loaded, _unloading) = (have, null, torrent);
+            _firstPiece = torrent.Fetched.NextWaitingPiece ?? _firstPiece;
+            if (torrent.Fetched.UsesBudget) _table.Trees.StopWaiting(this);
+            _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
+            return true;
+        }
+    }
+
+    /// <summary>Removes the torrent permanently. The task completes when its files are closed.</summary>
+    public Task RemoveAsync()
+    {
+        lock (_lock)
+        {
+            _isRemoved = true;
+            RemovePlaceholder();
+            var torrent = _loaded ?? _unloading;
+            _loaded = null;
+            return torrent?.RemoveAsync() ?? Task.CompletedTask;
+        }
+    }
+
+    public void SetPriorities(ReadOnlySpan<byte> priorities)
+    {
+        lock (_lock)
+        {
+            _priorities = RunLengthPieceMap.Encode(priorities);
+            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
+            else if (IsFetchingIn(0, Pieces) && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
+        }
+    }
+
+    /// <summary>Starts fetching the files that have been waiting for memory, if there is enough now.</summary>
+    public void RetryWaitingFiles()
+    {
+        lock (_lock)
+            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
+            else _table.Trees.StopWaiting(this);
+    }
+
+    public byte[] GetPriorities() => Use(torrent => torrent.Native.GetPriorities(Pieces), () => _priorities.ToBytes());
+
+    public void SetDeadline(int piece, int milliseconds)
+    {
+        lock (_lock)
+            // A deadline would make libtorrent fetch the piece whatever its priority.
+            if (EnsureLoaded(requester: null) is { } torrent && !torrent.Fetched.IsWaiting(piece))
+                torrent.Native.SetDeadline(piece, milliseconds);
+    }
+
+    /// <summary>Connects to a peer. During an unload, defers that until the reload; does nothing while idle.</summary>
+    public void Connect(IPEndPoint peer)
+    {
+        lock (_lock)
+        {
+            // The peer would be dropped as useless, and not be dialled again for a while.
+            if (_loaded is { Fetched.IsBlocked: true }) return;
+            if (!IsFetchingIn(0, Pieces)) _loaded?.Usage.Touch();
+            if (_loaded is { } torrent) torrent.Native.Connect(peer);
+            else if (_unloading is not null && !_pendingPeers.Contains(peer)) _pendingPeers.Add(peer);
+        }
+    }
+
+    public void AddWebSeed(string url)
+    {
+        lock (_lock)
+        {
+            if (!_webSeeds.Contains(url)) _webSeeds.Add(url);
+            _loaded?.Native.AddWebSeed(url);
+        }
+    }
+
+    public void RemoveWebSeed(string url)
+    {
+        lock (_lock)
+        {
+            _webSeeds.Remove(url);
+            _loaded?.Native.RemoveWebSeed(url);
+        }
+    }
+
+    public TorrentStatus GetStatus()
+    {
+        var status = Use(torrent => torrent.GetStatus(), GetIdleStatus);
+        lock (_lock)
+            return status with
+            {
+                TotalDownloadedBytes = status.TotalDownloadedBytes + _earlier.Downloaded,
+                TotalUploadedBytes = status.TotalUploadedBytes + _earlier.Uploaded,
+            };
+    }
+
+    public bool[] GetPieces() => Use(torrent => torrent.Native.GetHave(Pieces), () => _have.ToFlags());
+
+    public NativePeer[] GetPeers() => Use(torrent => torrent.Native.GetPeers(), () => []);
+
+    /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
+    public async Task FlushAsync(CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _flushes);
+        try
+        {
+            // An unload flushes, or puts the torrent back if that fails.
+            Task unloaded;
+            lock (_lock) unloaded = _unloaded;
+            await unloaded.WaitAsync(cancellation).ConfigureAwait(false);
+            LoadedTorrent? torrent;
+            lock (_lock)
+                torrent = _isRemoved ? throw new TorrentEngineException($"Torrent {Key} was removed.") : _loaded;
+            if (torrent is not null) await torrent.FlushAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _flushes);
+        }
+    }
+
+    /// <exception cref="TorrentEngineException">The torrent cannot be loaded.</exception>
+    public async Task RecheckAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Task unloaded;
+            lock (_lock)
+            {
+                if (_unloading is null)
+                {
+                    (EnsureLoaded(requester: null) ?? throw new TorrentEngineException($"Cannot load torrent {Key}."))
+                        .Recheck();
+                    return;
+                }
+                unloaded = _unloaded;
+            }
+            await unloaded.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Announces a loaded torrent in the DHT. Returns false if the caller must announce it instead.</summary>
+    public bool TryAnnounce(int externalPort)
+    {
+        lock (_lock)
+        {
+            _loaded?.Native.Announce(externalPort);
+            return _loaded is not null || Stored is null || _isRemoved;
+        }
+    }
+
+    /// <summary>Adds or removes an info-hash-only stub that matches encrypted handshakes while unloaded.</summary>
+    public void SetPlaceholder(bool isWanted)
+    {
+        lock (_lock)
+        {
+            if (!isWanted) RemovePlaceholder();
+            else if (_placeholder is null && _loaded is null && _unloading is null && _isStarted && !_isRemoved)
+                _placeholder = _table.AddPlaceholder(this);
+        }
+    }
+
+    /// <summary>Returns the size of the Merkle trees that no wanted piece needs, in bytes.</summary>
+    public long MeasureStaleTrees()
+    {
+        lock (_lock) return _loaded?.Fetched.MeasureStaleTrees(IsFetchingIn) ?? 0;
+    }
+
+    private bool IsFetchingIn(int start, int end) => !_spec.ReadOnly && (_loaded is { } torrent
+        ? torrent.Lacks(_priorities, start, end) : _priorities.HasSetPieceMissingFrom(_have, start, end));
+
+    // The lock is held, so that an unload cannot remove the torrent from libtorrent during the call.
+    private T Use<T>(Func<LoadedTorrent, T> loaded, Func<T> idle)
+    {
+        lock (_lock) return _loaded is { } torrent ? loaded(torrent) : idle();
+    }
+
+    private TorrentStatus GetIdleStatus()
+    {
+        var wanted = _priorities.CountSet() * (Stored?.PieceLength ?? 0);
+        var state = _have.CountSet() == Pieces ? TorrentState.Seeding
+            : IsFetchingIn(0, Pieces) ? TorrentState.Checking : TorrentState.Finished;
+        return new TorrentStatus(Key, state, "", 0, 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
+    }
+
+    private LoadedTorrent? EnsureLoaded(IPAddress? requester, byte[]? metainfo = null)
+    {
+        if (_loaded is not null || _unloading is not null || _isRemoved || !_isStarted || Stored is null)
+            return _loaded;
+        try
+        {
+            Load(metainfo ?? Stored.Read(), checksFiles: false, requester);
+        }
+        catch (Exception error) when (error is IOException or TorrentEngineException or ObjectDisposedException)
+        {
+            // The caller learns of an unreadable .torrent through its own Read function.
+        }
+        return _loaded;
+    }
+
+    private void Load(ReadOnlyMemory<byte> metainfo, bool checksFiles, IPAddress? requester)
+    {
+        RemovePlaceholder();
+        var torrent = _table.Create(this, _spec);
+        if (Stored is not null) torrent.Trust(_have, checksFiles);
+        (torrent.Usage.Requester, torrent.Usage.EarlierBytes) = (requester, _earlier.Downloaded + _earlier.Uploaded);
+        try
+        {
+            var spec = _spec with
+            {
+                Metainfo = metainfo,
+                PiecePriorities = Admit(torrent),
+                PieceFolders = _folders.ToBytes(),
+            };
+            torrent.Native.Add(spec, _have.ToBytes(), checksFiles);
+        }
+        catch (TorrentEngineException)
+        {
+            _table.Forget(torrent);
+            _table.Trees.StopWaiting(this);
+            throw;
+        }
+        _loaded = torrent;
+        foreach (var url in _webSeeds) torrent.Native.AddWebSeed(url);
+        foreach (var peer in _pendingPeers) torrent.Native.Connect(peer);
+        _pendingPeers.Clear();
+    }
+
+    /// <summary>Returns the priorities to give to libtorrent, without the files that must wait for memory.</summary>
+    private byte[] Admit(LoadedTorrent torrent)
+    {
+        var priorities = _priorities.ToBytes();
+        if (IsFetchingIn(0, Pieces)) torrent.Usage.OnFetching();
+        torrent.Fetched.Admit(priorities, IsFetchingIn, _firstPiece);
+        return priorities;
+    }
+
+    private async Task UnloadAsync(LoadedTorrent torrent, TorrentStatus status, bool reloads)
+    {
+        try
+        {
+            // Otherwise a write could fail unnoticed, and its piece would count as present.
+            if (torrent.Fetched.Any) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            await torrent.RemoveAsync().ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)
+        {
+            // The caller has been told of the file error, and must find the torrent stopped.
+            lock (_lock) (_loaded, _unloading) = (_isRemoved ? null : torrent, null);
+            return;
+        }
+        lock (_lock)
+        {
+            _unloading = null;
+            _earlier = (status.TotalDownloadedBytes, status.TotalUploadedBytes);
+            var isNeeded = reloads || _pendingPeers.Count > 0 || IsFetchingIn(0, Pieces);
+            if (isNeeded && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
+        }
+    }
+
+    private void RemovePlaceholder()
+    {
+        if (_placeholder is { } placeholder) _table.RemovePlaceholder(placeholder);
+        _placeholder = null;
+    }
+}

@@ -1,0 +1,61 @@
+using System.Runtime.InteropServices;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>One byte per piece, run-length encoded: values rarely change within a model slice. Immutable.</summary>
+internal sealed class RunLengthPieceMap
+{
+    private readonly EqualValueRange[] _runs;
+
+    private RunLengthPieceMap(EqualValueRange[] runs) => _runs = runs;
+
+    /// <summary>The pieces from <c>Start</c> up to, but not including, <c>End</c>.</summary>
+    private readonly record struct EqualValueRange(int Start, int End, byte Value);
+
+    public static RunLengthPieceMap Empty { get; } = new([]);
+
+    public static RunLengthPieceMap Encode(ReadOnlySpan<bool> flags) => Encode(MemoryMarshal.AsBytes(flags));
+
+    public static RunLengthPieceMap Encode(ReadOnlySpan<byte> values)
+    {
+        List<EqualValueRange> runs = [];
+        for (var start = 0; start < values.Length; start = runs[^1].End)
+        {
+            var length = values[start..].IndexOfAnyExcept(values[start]);
+            runs.Add(new EqualValueRange(start, length < 0 ? values.Length : start + length, values[start]));
+        }
+        return runs.Count == 0 ? Empty : new RunLengthPieceMap([.. runs]);
+    }
+
+    /// <summary>Returns the number of pieces whose value is not 0.</summary>
+    public int CountSet() => _runs.Sum(run => run.Value == 0 ? 0 : run.End - run.Start);
+
+    public byte[] ToBytes()
+    {
+        var values = new byte[_runs.Length == 0 ? 0 : _runs[^1].End];
+        foreach (var run in _runs) values.AsSpan(run.Start..run.End).Fill(run.Value);
+        return values;
+    }
+
+    public bool[] ToFlags()
+    {
+        var flags = new bool[_runs.Length == 0 ? 0 : _runs[^1].End];
+        foreach (var run in _runs) flags.AsSpan(run.Start..run.End).Fill(run.Value != 0);
+        return flags;
+    }
+
+    /// <summary>Whether any piece in a range is non-zero in this map but zero in <paramref name="present"/>.</summary>
+    public bool HasSetPieceMissingFrom(RunLengthPieceMap present, int start, int end) => present._runs.Any(absent =>
+        absent.Value == 0 && _runs.Any(run => run.Value != 0
+            && Math.Max(start, Math.Max(run.Start, absent.Start)) < Math.Min(end, Math.Min(run.End, absent.End))));
+
+    /// <summary>Whether a piece in a range has a value other than 0 and is not flagged as present.</summary>
+    public bool HasSetPieceMissingFrom(ReadOnlySpan<bool> present, int start, int end)
+    {
+        foreach (var run in _runs)
+            if (run.Value != 0 && run.Start < end && run.End > start
+                && present[Math.Max(start, run.Start)..Math.Min(end, run.End)].Contains(false))
+                return true;
+        return false;
+    }
+}

@@ -1,0 +1,103 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// Handles libtorrent replies that concern the whole session rather than one torrent: ports, counters and DHT lookups.
+/// </summary>
+internal sealed class SessionAlertHandler
+{
+    private const int DhtKeySize = 20;
+
+    private readonly Lock _lock = new();
+    private readonly List<DhtLookup> _lookups = [];
+    private readonly string[] _counterNames = NativeTorrentSession.GetCounterNames();
+    private readonly TaskCompletionSource<int> _tcp = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<int> _udp = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ReplyWaitQueue<IReadOnlyDictionary<string, long>> Counters { get; } = new();
+
+    public RouterPortMappingTracker Ports { get; } = new();
+
+    /// <summary>Waits until both the TCP and UDP sockets are open, and returns their port.</summary>
+    public async Task<int> WaitUntilListeningAsync()
+    {
+        var port = await _tcp.Task.ConfigureAwait(false);
+        await _udp.Task.ConfigureAwait(false);
+        return port;
+    }
+
+    public DhtLookup StartLookup(ReadOnlySpan<byte> key)
+    {
+        var lookup = new DhtLookup(key.ToArray());
+        lock (_lock)
+            _lookups.Add(lookup);
+        return lookup;
+    }
+
+    public void EndLookup(DhtLookup lookup)
+    {
+        lock (_lock)
+            _lookups.Remove(lookup);
+    }
+
+    public void Fail(Exception error)
+    {
+        Counters.Fail(error);
+        _tcp.TrySetException(error);
+        _udp.TrySetException(error);
+    }
+
+    public void Handle(in NativeAlert alert)
+    {
+        switch (alert.Type)
+        {
+            case NativeAlertType.Listening:
+                GetListenSource(alert.B).TrySetResult((int)alert.A);
+                break;
+            case NativeAlertType.NotListening:
+                GetListenSource(alert.B).TrySetException(new TorrentEngineException(alert.Message.Text));
+                break;
+            case NativeAlertType.Counters:
+                Counters.CompleteNext(ReadCounters(alert.Data.Bytes));
+                break;
+            case NativeAlertType.DhtPeers:
+                AddPeers(alert.Data.Bytes);
+                break;
+            case NativeAlertType.PortMapped:
+                Ports.OnMapped(ToMapping(alert), (int)alert.B);
+                break;
+            case NativeAlertType.PortNotMapped:
+                Ports.OnMappingFailed(ToMapping(alert));
+                break;
+        }
+    }
+
+    private TaskCompletionSource<int> GetListenSource(long protocol) => protocol == 0 ? _tcp : _udp;
+
+    private Dictionary<string, long> ReadCounters(ReadOnlySpan<byte> bytes)
+    {
+        var values = MemoryMarshal.Cast<byte, long>(bytes);
+        var counters = new Dictionary<string, long>(_counterNames.Length, StringComparer.Ordinal);
+        for (var i = 0; i < Math.Min(values.Length, _counterNames.Length); i++)
+            counters[_counterNames[i]] = values[i];
+        return counters;
+    }
+
+    private void AddPeers(ReadOnlySpan<byte> bytes)
+    {
+        var key = bytes[..DhtKeySize];
+        var peers = new List<IPEndPoint>();
+        foreach (ref readonly var peer in MemoryMarshal.Cast<byte, NativeEndpoint>(bytes[DhtKeySize..]))
+            peers.Add(peer.ToEndPoint());
+        lock (_lock)
+            foreach (var lookup in _lookups)
+                if (key.SequenceEqual(lookup.Key))
+                    lookup.Add(peers);
+    }
+
+    private static RouterPortMappingTracker.PortMappingKey ToMapping(in NativeAlert alert) =>
+        new(alert.Tag, alert.Text.Text, (int)alert.A);
+}

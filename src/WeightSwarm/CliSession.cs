@@ -1,0 +1,89 @@
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+
+namespace WeightSwarm.Cli;
+
+/// <summary>The context of one command run: its terminal, output format and daemon.</summary>
+internal sealed class CliSession(
+    Terminal terminal, bool json, bool isWide, string? stateOption, CancellationToken cancellation)
+{
+    public Terminal Terminal => terminal;
+
+    public bool Json => json;
+
+    /// <summary>Whether to show everything regardless of the terminal width.</summary>
+    public bool IsWide => isWide;
+
+    /// <summary>The value of <c>--state</c>, if given.</summary>
+    public string? StateOption => stateOption;
+
+    public CancellationToken Cancellation => cancellation;
+
+    /// <summary>Whether the user can be prompted.</summary>
+    public bool CanAsk => terminal is { InIsTerminal: true, ErrorIsTerminal: true } && !json;
+
+    public static bool IsRoot => Environment.IsPrivilegedProcess;
+
+    /// <summary>The user who ran the command through sudo; null if it does not run under sudo.</summary>
+    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
+    public InvokingSudoUser? Caller => field ??= InvokingSudoUser.Find(terminal.Environment, IsRoot);
+
+    /// <summary>The invoking user's environment, even under sudo. Locates their token, caches and desktop.</summary>
+    public Func<string, string?> CallerEnvironment => Caller is { } caller ? caller.GetVariable : terminal.Environment;
+
+    /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
+    public string StateFolder => StateFolderResolver.Resolve(stateOption, terminal.Environment, IsRoot);
+
+    /// <summary>Absolute path of the state folder of the daemon to connect to.</summary>
+    public string DaemonFolder =>
+        StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, Directory.Exists);
+
+    public CliSession WithTerminal(Terminal other) => new(other, json, isWide, stateOption, cancellation);
+
+    /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
+    public string AfterInterrupt { get; set; } = "";
+
+    /// <summary>Sets the Ctrl-C message to warn that the daemon may still apply the request about to be sent.</summary>
+    /// <param name="check">The full command line that shows whether it did.</param>
+    public void BeginChange(string check) =>
+        AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
+
+    /// <summary>Connects to the selected daemon.</summary>
+    /// <exception cref="CliException">The daemon is unreachable.</exception>
+    public Task<DaemonConnection> ConnectAsync() =>
+        DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
+
+    /// <summary>
+    /// Prints the result on stdout, as one JSON object with <c>--json</c> and as text otherwise.
+    /// <paramref name="schema"/> is the command's part of the schema name.
+    /// </summary>
+    public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
+    {
+        if (json) JsonOutput.Write(terminal.Out, schema, fields);
+        else
+        {
+            var output = terminal.CreateOutput(isWide);
+            text(output);
+            output.WriteHiddenColumns();
+        }
+        terminal.Out.Flush();
+    }
+
+    /// <summary>Asks a yes-or-no question on stderr. Enter gives the default, and the end of input means no.</summary>
+    public bool Confirm(string question, bool byDefault)
+    {
+        terminal.Error.Write($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ");
+        terminal.Error.Flush();
+        var answer = terminal.In.ReadLine()?.Trim().ToLowerInvariant();
+        return answer is "y" or "yes" || byDefault && answer is "";
+    }
+
+    /// <summary>Prints a hint on stderr, except with <c>--json</c>.</summary>
+    public void PrintHint(string message)
+    {
+        if (!json) PrintMessage(message);
+    }
+
+    /// <summary>Prints a message on stderr.</summary>
+    public void PrintMessage(string message) => terminal.CreateErrorOutput().Line(message);
+}

@@ -1,0 +1,221 @@
+using System.Collections.Immutable;
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>adopt</c>: finds models that other programs store on this machine and shares them in place.</summary>
+internal static class AdoptLocalModelsCommand
+{
+    private const string NamedFolder = "folder";
+
+    /// <param name="Models">Model names or folders to search; empty for all models found.</param>
+    /// <param name="Scan">Only list the models.</param>
+    /// <param name="Yes">Do not ask for confirmation.</param>
+    /// <param name="Licence">Empty to use the licence that the model declares.</param>
+    internal sealed record Options(string[] Models, bool Scan, bool Yes, string Licence);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var models = new Argument<string[]>("MODEL")
+        {
+            Description = "Models to share: names listed by --scan, or a PATH to search",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var scan = new Option<bool>("--scan")
+        {
+            Description = "List the models on this machine without changing anything",
+        };
+        var yes = new Option<bool>("--yes", "-y")
+        {
+            Description = "Do not ask; without a MODEL, share every model the network lacks, except private ones",
+        };
+        var licence = new Option<string>("--licence", "--license")
+        {
+            Description = "Licence to use if neither the model card nor the files specify one",
+            HelpName = "SPDX",
+            DefaultValueFactory = _ => "",
+        };
+        var command = new Command(
+            "adopt", "Find models stored by other programs and share them in place")
+        {
+            models, scan, yes, licence,
+        };
+        commandLine.Bind(command, parsed => new Options(
+            parsed.GetValue(models) ?? [], parsed.GetValue(scan), parsed.GetValue(yes),
+            parsed.GetValue(licence) ?? ""), (options, session) => RunAsync(options, session, commandLine.Machine));
+        return command;
+    }
+
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
+    {
+        if (options.Licence.Length > 0 && LicenceNameParser.Parse(options.Licence) is { Licence: null } invalid)
+            throw new CliException(ExitCode.Usage, "unknown-licence", invalid.Reason);
+        string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
+        var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
+        var selection = DiscoveredModelSelection.Resolve(search.Models, options.Models, options.Scan);
+        using var daemon = selection.Models.IsEmpty ? null : await session.ConnectAsync();
+        var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, selection, options, session);
+        var rows = DiscoveredModelRow.Sort(
+            selection.Models.Zip(survey.Models, (model, found) => new DiscoveredModelRow(model, found)));
+        if (options.Scan || rows.IsEmpty) return DiscoveredModelsReport.Print(session, search, rows);
+        var skipped = rows.RemoveAll(
+            row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
+        foreach (var row in skipped) session.PrintHint(row.SkipNotice);
+        var opener = new FolderAccessGranter(session, machine, options.Yes);
+        var (wanted, skipCode) = SelectModels(
+            rows.RemoveRange(skipped), options, survey.PrivateNetwork, opener.CanOffer, session);
+        if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
+            skipCode = ExitCode.VerificationFailed;
+        if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
+        if (opener.CanOffer) await opener.OpenForReadingAsync(ListUnreadable(wanted));
+        var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
+        AddedModelsReport.PrintAdopted(session, results, skipped);
+        return code == ExitCode.Ok ? skipCode : code;
+    }
+
+    private static List<ToolCacheFolder> GetStores(CliSession session, string[] folders)
+    {
+        var environment = session.CallerEnvironment;
+        return folders.Select(folder => new ToolCacheFolder(NamedFolder, folder))
+            .Concat(KnownToolCaches.List(environment, environment("HOME") ?? "")).ToList();
+    }
+
+    /// <summary>
+    /// Lists the folders that the service cannot read, with the files needed there. A program's whole cache is listed,
+    /// because later models will be stored there too; a folder that the user named may contain much else.
+    /// </summary>
+    private static IEnumerable<(string, IEnumerable<string>)> ListUnreadable(
+        IEnumerable<DiscoveredModelRow> rows) =>
+        rows.Where(row => row.Status.Unreadable.Length > 0).Select(row => row.Model)
+            .SelectMany(model => model.Files.Select(file => (File: file.FullPath, Folder:
+                model.Store.Tool != NamedFolder ? model.Store.Path
+                : Directory.Exists(model.Path) && ServicePathRules.IsWithin(file.FullPath, model.Path) ? model.Path
+                : file.FullPath)))
+            .GroupBy(needed => needed.Folder, needed => needed.File)
+            .Select(folder => (folder.Key, folder.AsEnumerable()));
+
+    private static async Task<SurveyReply> SurveyAsync(
+        DaemonConnection daemon, DiscoveredModelSelection selection, Options options, CliSession session)
+    {
+        var environment = session.CallerEnvironment;
+        var proxy = ProxyEnvironmentVariables.FromEnvironment(environment);
+        var request = new SurveyRequest
+        {
+            Models = { selection.Models.Select(ToMessage) },
+            Endpoint = environment("HF_ENDPOINT") ?? "",
+            Proxy = new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
+            WantsLicences = !options.Scan && options.Licence.Length == 0
+                && environment("HF_HUB_OFFLINE")?.ToUpperInvariant() is not ("1" or "ON" or "YES" or "TRUE"),
+        };
+        if (options.Scan)
+            foreach (var model in request.Models) model.OllamaSetup = null;
+        // A token sends every new model's name to Hugging Face, so use it only before publishing unnamed models.
+        if (!options.Scan && !selection.Models.All(selection.IsNamed))
+            request.Token = HuggingFaceTokenFinder.Find(session, isOtherHub: false);
+        return await daemon.Client.SurveyAsync(request, daemon.Streaming());
+    }
+
+    /// <summary>
+    /// Selects the models to share, asking the user when interactive. Also returns an exit code, which indicates
+    /// failure if a model that the user named was skipped.
+    /// </summary>
+    /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
+    /// given.</exception>
+    private static (ImmutableArray<DiscoveredModelRow> Rows, ExitCode Code) SelectModels(
+        ImmutableArray<DiscoveredModelRow> rows, Options options, bool isPrivateNetwork, bool canOpen,
+        CliSession session)
+    {
+        var isNamed = options.Models.Length > 0;
+        var shouldAsk = session.CanAsk && !options.Yes;
+        if (!shouldAsk && !isNamed && !options.Yes)
+            throw new CliException(
+                ExitCode.Usage, "usage",
+                "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
+                "lists them");
+        rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);
+        // In a script, the daemon's errors report what prevents sharing a named model.
+        if (isNamed && !shouldAsk) return (rows, ExitCode.Ok);
+        var unknown = rows.Where(row => row.HasNoName || row.HasNoLicence && options.Licence.Length == 0).ToList();
+        foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
+        rows = rows.RemoveRange(unknown);
+        if (!shouldAsk) return (rows, ExitCode.Ok);
+        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0 && !canOpen).ToList();
+        foreach (var same in unreadable.GroupBy(row => row.Status.Unreadable))
+            session.PrintMessage($"{string.Join(", ", same.Select(row => row.Title).Distinct())}: {same.Key}");
+        rows = rows.RemoveRange(unreadable);
+        var code = !isNamed ? ExitCode.Ok
+            : unreadable.Count > 0 ? ExitCode.Failure : unknown.Count > 0 ? ExitCode.Usage : ExitCode.Ok;
+        return (rows.IsEmpty ? rows : ModelsToSharePrompt.Ask(session, rows, isPrivateNetwork), code);
+    }
+
+    private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
+        DaemonConnection daemon, ImmutableArray<DiscoveredModelRow> rows, Options options, CliSession session)
+    {
+        var results = new List<AddResult>();
+        var worst = ExitCode.Ok;
+        foreach (var row in rows)
+        {
+            try
+            {
+                var request = new AdoptRequest
+                {
+                    Model = ToMessage(row.Model),
+                    Licence = options.Licence.Length > 0 ? options.Licence : row.Status.Licence,
+                };
+                results.Add(await AddCommand.FollowAsync(
+                    session, () => daemon.Client.Adopt(request, daemon.Streaming())));
+            }
+            catch (RpcException e) when (!session.Cancellation.IsCancellationRequested && rows.Length > 1)
+            {
+                // One failure does not stop the other models from being shared.
+                var error = DaemonErrorMapper.From(e);
+                session.PrintMessage($"{row.Title}: {error.Message}");
+                if (worst == ExitCode.Ok) worst = error.ExitCode;
+            }
+        }
+        return (results, worst);
+    }
+
+    /// <summary>Explains why requested models are skipped. Returns whether one is incomplete.</summary>
+    private static bool ExplainSkipped(CliSession session, IEnumerable<DiscoveredModelRow> rows)
+    {
+        var isIncomplete = false;
+        foreach (var row in rows)
+        {
+            session.PrintMessage(row.IsShared ? $"{row.Title}: {row.StatusText}" : $"{row.Title} {row.Reason}");
+            isIncomplete |= !row.IsShared;
+        }
+        return isIncomplete;
+    }
+
+    private static FoundModelInfo ToMessage(DiscoveredModel model) => new()
+    {
+        Name = model.Name,
+        Revision = model.Revision,
+        Licence = model.Licence,
+        Source = model.Source,
+        Path = model.Path,
+        Plain = model.IsPlain,
+        Tags = { model.Tags },
+        OllamaSetup = model.OllamaSetup,
+        WholeCommit = model.IsCompleteCommit,
+        Store = model.Store.Path,
+        Files =
+        {
+            model.Files.Select(file => new FoundFileInfo
+            {
+                Path = file.Path,
+                Place = file.FullPath,
+                Bytes = (ulong)file.Bytes,
+                Sha256 = file.Sha256,
+            }),
+        },
+    };
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// Prints why a download job is waiting when there is no progress bar, so that the command does not seem to hang.
+/// Prints nothing with <c>--json</c>. Thread-safe.
+/// </summary>
+internal sealed class JobWaitReasonPrinter(CliSession session)
+{
+    // A shorter wait is an ordinary retry.
+    private static readonly TimeSpan _minWait = TimeSpan.FromSeconds(3), _pollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<uint, (string Reason, long Since, bool IsPrinted)> _waits = [];
+
+    /// <summary>Previews a model. That call reports no progress, so this polls the jobs to explain delays.</summary>
+    public static async Task<PreviewReply> PreviewAsync(DaemonConnection daemon, CliSession session, AddRequest request)
+    {
+        var notices = new JobWaitReasonPrinter(session);
+        using var call = daemon.Client.PreviewAsync(request, daemon.Streaming());
+        while (await Task.WhenAny(call.ResponseAsync, Task.Delay(_pollInterval)) != call.ResponseAsync)
+        {
+            try
+            {
+                foreach (var job in (await daemon.Client.JobsAsync(new JobsRequest(), daemon.Unary())).Jobs)
+                    if (job.Preview && request.Path.Contains(job.Model, StringComparison.OrdinalIgnoreCase))
+                        notices.Observe(job);
+            }
+            catch (RpcException)
+            {
+                // The preview reports a lost connection itself.
+            }
+        }
+        return await call;
+    }
+
+    /// <summary>Records a job's state, and prints its reason for waiting once that has lasted a few seconds.</summary>
+    public void Observe(JobInfo job)
+    {
+        if (session.Json) return;
+        var reason = job.State == "waiting" ? job.Reason : "";
+        lock (_lock)
+        {
+            if (!_waits.TryGetValue(job.Number, out var wait) || wait.Reason != reason)
+                _waits[job.Number] = (reason, Stopwatch.GetTimestamp(), IsPrinted: reason.Length == 0);
+            else if (!wait.IsPrinted && Stopwatch.GetElapsedTime(wait.Since) >= _minWait)
+            {
+                _waits[job.Number] = wait with { IsPrinted = true };
+                session.PrintMessage($"{job.Model} is waiting: {reason}");
+            }
+        }
+    }
+}

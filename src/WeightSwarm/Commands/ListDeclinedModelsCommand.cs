@@ -1,0 +1,25 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>declined</c>: lists this node's decline rules with their numbers.</summary>
+internal static class ListDeclinedModelsCommand
+{
+    internal sealed record Options;
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var command = new Command("declined", "List this node's decline rules; 'accept N' removes one");
+        commandLine.Bind(command, _ => new Options(), RunAsync);
+        return command;
+    }
+
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
+        ModelDeclineRuleReport.Print("declined", session, reply, text => ModelDeclineRuleReport.WriteList(text, reply));
+        return ExitCode.Ok;
+    }
+}

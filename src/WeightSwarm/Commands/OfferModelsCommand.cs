@@ -1,0 +1,136 @@
+using System.Collections.Immutable;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>network offer</c>: submits models that this node holds but the catalogue does not list.</summary>
+internal static class OfferModelsCommand
+{
+    private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(10), _poll = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var models = new Argument<string[]>("MODEL")
+        {
+            Description = "Models to offer; if omitted, list them and, on a terminal, ask which to offer",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var (all, includePrivate) = CreateAllOptions("--all");
+        var command = new Command("offer", "Offer local models that are not in the catalogue")
+        {
+            models, all, includePrivate,
+        };
+        commandLine.Bind(
+            command, parsed => ReadSelection(parsed, parsed.GetValue(models), all, includePrivate), RunAsync);
+        return command;
+    }
+
+    public static (Option<bool> All, Option<bool> IncludePrivate) CreateAllOptions(string name)
+    {
+        var all = new Option<bool>(name)
+        {
+            Description = "Offer every model on this node, except withdrawn ones and those from a private network",
+        };
+        var includePrivate = new Option<bool>("--include-private")
+        {
+            Description = $"With {name}, also offer the models that come from a private network",
+        };
+        includePrivate.Validators.Add(result =>
+        {
+            if (!result.Implicit && !result.GetValue(all)) result.AddError($"--include-private requires {name}");
+        });
+        return (all, includePrivate);
+    }
+
+    /// <summary>Returns the models selected on the command line for submission; null if none.</summary>
+    public static OfferSelection? ReadSelection(
+        ParseResult parsed, string[]? models, Option<bool> all, Option<bool> includePrivate) =>
+        models is null or [] && !parsed.GetValue(all) ? null : new OfferSelection
+        {
+            Models = { models ?? [] },
+            All = parsed.GetValue(all),
+            IncludePrivate = parsed.GetValue(includePrivate),
+        };
+
+    /// <summary>After joining or creating a network, asks which local models to submit, or prints a hint.</summary>
+    public static async Task FollowUpAsync(DaemonConnection daemon, CliSession session, bool mayAsk)
+    {
+        if (session.Json) return;
+        session.AfterInterrupt =
+            "the node is now in the new network; run 'weightswarm network offer' to offer its models";
+        var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
+        if (reply.Models.Count == 0) return;
+        if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
+            CatalogueSubmissionReport.WriteSummary(
+                session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
+        else session.PrintHint("To offer the models on this node that the network lacks: weightswarm network offer");
+    }
+
+    private static async Task<ExitCode> RunAsync(OfferSelection? selection, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var shouldAsk = selection is null && session.CanAsk;
+        var reply = shouldAsk
+            ? await AskAsync(daemon, session)
+            : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
+        var network = await GetNetworkAsync(daemon);
+        session.Print("offers", json => CatalogueSubmissionReport.WriteFields(json, reply), text =>
+        {
+            if (!shouldAsk && reply.Models.Count > 0) CatalogueSubmissionReport.WriteTable(text, reply.Models);
+            CatalogueSubmissionReport.WriteSummary(text, reply, network);
+        });
+        return ExitCode.Ok;
+    }
+
+    private static async Task<OffersReply> AskAsync(DaemonConnection daemon, CliSession session)
+    {
+        var reply = await WaitForCatalogueAsync(daemon, session);
+        var network = await GetNetworkAsync(daemon);
+        var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
+        if (choices.IsEmpty || !network.CharterKnown) return reply;
+        CatalogueSubmissionReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
+        session.PrintMessage(CatalogueSubmissionReport.DescribeAudience(network));
+        session.Terminal.Error.Write(choices.Length == 1
+            ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
+        session.Terminal.Error.Flush();
+        var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
+        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw new CliException(
+            ExitCode.Usage, "usage",
+            $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
+            "again");
+        var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
+        if (restricted > 0
+            && !AddCommand.AskYesNo(
+                session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
+            chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
+        return await OfferAsync(
+            daemon, session, new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } });
+    }
+
+    private static async Task<OffersReply> OfferAsync(
+        DaemonConnection daemon, CliSession session, OfferSelection selection)
+    {
+        session.BeginChange("weightswarm network offer");
+        return await daemon.Client.OfferModelsAsync(selection, daemon.Streaming());
+    }
+
+    private static async Task<OffersReply> WaitForCatalogueAsync(DaemonConnection daemon, CliSession session)
+    {
+        var clock = session.Terminal.Clock;
+        var started = clock.GetTimestamp();
+        while (true)
+        {
+            var reply = await ListAsync(daemon);
+            if (reply.CaughtUp || reply.Models.Count == 0 || clock.GetElapsedTime(started) > _syncTimeout) return reply;
+            await Task.Delay(_poll, clock, session.Cancellation);
+        }
+    }
+
+    private static async Task<OffersReply> ListAsync(DaemonConnection daemon) =>
+        await daemon.Client.OfferModelsAsync(new OfferSelection(), daemon.Unary());
+
+    private static async Task<NetworkInfo> GetNetworkAsync(DaemonConnection daemon) =>
+        (await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary())).Network;
+}

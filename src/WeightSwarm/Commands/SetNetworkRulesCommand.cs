@@ -1,0 +1,105 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>network set</c>: changes the network rules, or one model's target number of copies.</summary>
+internal static class SetNetworkRulesCommand
+{
+    private sealed record Options(string? Model, string? Copies, string? Domains, string? MakeRoom);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var copies = new Option<string>("--copies")
+        {
+            Description = "Number of copies to keep, 1 to 64; with --model, 'default' reverts to the network's number",
+            HelpName = "N",
+        };
+        var domains = new Option<string>("--domains")
+        {
+            Description = "Which copies count as independent: those that differ in subnet, operator and site " +
+            "('subnet'), or any on different nodes ('node')",
+        }.AcceptOnlyFromAmong("subnet", "node");
+        var makeRoom = new Option<string>("--make-room")
+        {
+            Description = "Whether full nodes give up copies of well-replicated models for models with fewer copies; " +
+                "at least 3 copies and half of the target remain",
+        }.AcceptOnlyFromAmong("on", "off");
+        var model = new Option<string>("--model")
+        {
+            Description =
+                "Change the number of copies of this model only; the founder or the model's curator may do this",
+            HelpName = "MODEL",
+        };
+        var command = new Command(
+            "set", "Change the network rules or a model's number of copies (requires the founder's key)")
+        {
+            copies, domains, makeRoom, model,
+        };
+        commandLine.Bind(
+            command,
+            parsed => new Options(
+                parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom)),
+            (options, session) =>
+                options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
+        return command;
+    }
+
+    private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
+    {
+        if (options is { Copies: null, Domains: null, MakeRoom: null })
+            throw CreateUsageError("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
+                "or --model MODEL --copies N");
+        var request = new SetNetworkRequest
+        {
+            Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
+            Domains = options.Domains ?? "",
+        };
+        if (options.MakeRoom is not null) request.MakeRoom = options.MakeRoom == "on";
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.SetNetworkAsync(request, daemon.Unary());
+        return request.MakeRoom && !reply.Network.MakeRoom
+            ? throw new CliException(ExitCode.Failure, "old-daemon",
+                "the running daemon is too old for --make-room. Restart it with this version, then repeat the command")
+            : NetworkCommand.Print(session, reply);
+    }
+
+    private static async Task<ExitCode> SetModelAsync(Options options, CliSession session)
+    {
+        if (options.Domains is not null)
+            throw CreateUsageError("--domains applies to the whole network: leave out --model");
+        if (options.MakeRoom is not null)
+            throw CreateUsageError("--make-room applies to the whole network: leave out --model");
+        if (options.Copies is null) throw CreateUsageError("--model requires --copies N or --copies default");
+        var request = new SetModelCopiesRequest
+        {
+            Model = options.Model,
+            Copies = options.Copies == "default" ? 0 : ParseCopies(options.Copies),
+        };
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.SetModelCopiesAsync(request, daemon.Unary());
+        session.Print("model-copies",
+            json =>
+            {
+                json.WriteString("name", reply.Name);
+                json.WriteString("revision", reply.Revision);
+                json.WriteNumber("target_copies", reply.TargetCopies);
+                json.WriteBoolean("follows_network", reply.FollowsNetwork);
+                json.WriteStrings("notes", reply.Notes);
+            },
+            text =>
+            {
+                text.Fact("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
+                text.Fact(
+                    "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
+                text.Notes(reply.Notes);
+            });
+        return ExitCode.Ok;
+    }
+
+    private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64
+        ? copies : throw CreateUsageError(
+            $"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
+
+    private static CliException CreateUsageError(string message) => new(ExitCode.Usage, "usage", message);
+}

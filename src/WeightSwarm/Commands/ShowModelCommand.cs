@@ -1,0 +1,168 @@
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// <c>show MODEL</c>: shows a model's details, magnet link or .torrent, or the proof that its files match a git commit.
+/// </summary>
+internal static class ShowModelCommand
+{
+    /// <param name="Model">The model to show.</param>
+    /// <param name="Magnet">Print only the magnet link.</param>
+    /// <param name="Torrent">Absolute path to write the .torrent to, or null.</param>
+    /// <param name="Version1">Use the v1 torrent for the magnet link and .torrent.</param>
+    /// <param name="Proof">Verify that the files match the model's commit, and print the result.</param>
+    /// <param name="Objects">Absolute path to write the git objects to, or null.</param>
+    internal sealed record Options(
+        string Model, bool Magnet, string? Torrent, bool Version1, bool Proof, string? Objects);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var model = CommonOptions.Model();
+        var magnet = new Option<bool>("--magnet")
+        {
+            Description = "Print only the magnet link, for any BitTorrent client",
+        };
+        var torrent = new Option<string?>("--torrent")
+        {
+            Description = "Write the .torrent to FILE, for any BitTorrent client",
+            HelpName = "FILE",
+        };
+        var version1 = new Option<bool>("--v1")
+        {
+            Description = "With --magnet or --torrent: for clients that cannot read a hybrid torrent "
+                + "(aria2 before 1.37, Transmission before 4)",
+        };
+        var proof = new Option<bool>("--proof")
+        {
+            Description = "Verify that the files match the model's commit, and show the proof",
+        };
+        var objects = new Option<string?>("--objects")
+        {
+            Description = "With --proof: write the proof to a new folder DIR that git can verify",
+            HelpName = "DIR",
+        };
+        var command = new Command("show", "Show a model's files, holders, magnet link or proof of origin")
+        {
+            model, magnet, torrent, version1, proof, objects,
+        };
+        command.Aliases.Add("info");
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))
+                result.AddError("--objects requires --proof");
+        });
+        commandLine.Bind(command, parsed => new Options(
+            parsed.GetRequiredValue(model), parsed.GetValue(magnet),
+            ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
+            ToAbsolute(parsed.GetValue(objects))), RunAsync);
+        return command;
+    }
+
+    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var request = new ShowRequest
+        {
+            Model = options.Model,
+            WithMetainfo = options.Torrent is not null,
+            Version1 = options.Version1,
+            WithProof = options.Proof,
+            WithObjects = options.Objects is not null,
+        };
+        var reply = await daemon.Client.ShowAsync(request, daemon.Unary());
+        if (options.Torrent is { } file) await WriteTorrentAsync(file, reply, session);
+        if (options.Proof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
+        if (options.Objects is { } folder)
+        {
+            CommitProofWriter.Write(folder, reply.Proof);
+            session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
+        }
+        session.Print("show", json => WriteJson(json, reply, options), text =>
+        {
+            if (options.Proof) GitCommitProofReport.Write(text, reply.Model, reply.Proof);
+            else if (options.Magnet) text.Unwrapped(reply.Magnet);
+            else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
+        });
+        return ExitCode.Ok;
+    }
+
+    private static string? ToAbsolute(string? path) => path is { Length: > 0 } ? Path.GetFullPath(path) : null;
+
+    private static async Task WriteTorrentAsync(string file, ShowReply reply, CliSession session)
+    {
+        if (reply.Metainfo.IsEmpty)
+        {
+            throw new CliException(ExitCode.Incomplete, "metainfo-not-here",
+                $"this node has not fetched the .torrent of {reply.Model.Name} yet: try again later, or use --magnet");
+        }
+        await File.WriteAllBytesAsync(file, reply.Metainfo.ToByteArray(), session.Cancellation);
+        session.PrintMessage($"wrote {file}");
+    }
+
+    private static void WriteJson(System.Text.Json.Utf8JsonWriter json, ShowReply reply, Options options)
+    {
+        ModelJsonFields.WriteObject(json, reply.Model);
+        json.WriteFacts(reply.Facts);
+        ModelDependencyFormatter.Write(json, reply.Needed);
+        json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
+        json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
+        json.WriteString("magnet", reply.Magnet);
+        json.WriteString("torrent", options.Torrent);
+        if (options.Proof) GitCommitProofReport.WriteObject(json, reply.Proof);
+        json.WriteObjects("files", reply.Files, ModelJsonFields.WriteFile);
+        json.WriteObjects("holders", reply.Holders, (item, holder) =>
+        {
+            item.WriteString("node_id", holder.NodeId);
+            item.WriteNumber("slices", holder.Slices);
+            item.WriteNumber("slices_verified", holder.SlicesVerified);
+            item.WriteBoolean("online", holder.Online);
+            item.WriteBoolean("counted", holder.Counted);
+            item.WriteBoolean("in_place", holder.InPlace);
+            item.WriteNumber("absent_seconds", holder.AbsentS);
+        });
+    }
+
+    private static void WriteText(TextOutput text, ShowReply reply, DateTimeOffset now)
+    {
+        var model = reply.Model;
+        text.Fact("Name", model.Name);
+        text.Fact("Revision", model.Revision);
+        var unlisted = UncataloguedModelMessages.Explain(model);
+        text.Fact("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
+            : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
+                $"{DisplayFormatter.FormatAge(model.AddedMs, now)}");
+        text.Fact("ID", model.InfoHashV2);
+        text.Fact("ID, v1", model.InfoHashV1);
+        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
+            + Plural.Format(model.Slices, "part"));
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
+            text.Fact("Files", extent);
+        text.WriteFacts(reply.Facts);
+        foreach (var needed in reply.Needed)
+            text.Fact("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
+                + (ModelDependencyFormatter.IsMissing(needed)
+                    ? ModelDependencyFormatter.FormatRemedy(needed) : ModelDependencyFormatter.FormatState(needed)));
+        text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
+        text.Fact("Source", DisplayFormatter.OrDash(model.Source));
+        if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
+        text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
+        text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
+            $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
+            (model.Pinned ? ", pinned" : ""));
+        if (reply.Read is { } read) text.Fact("Last read", ModelLastReadReport.Format(read, now));
+        if (reply.ProofKept)
+            text.Fact("Proof",
+                $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
+        text.Fact("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
+        text.Line();
+        ModelContentsReport.WriteFiles(text, reply.Files);
+        text.Line();
+        if (unlisted.Length == 0) ModelContentsReport.WriteHolders(text, reply.Holders);
+        else text.Line(UncataloguedModelMessages.FormatWarning(model));
+    }
+}

@@ -1,0 +1,39 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>withdraw MODEL</c>: stops the replication of a model without deleting its copies.</summary>
+internal static class WithdrawModelCommand
+{
+    internal sealed record Options(string Model);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var model = CommonOptions.Model();
+        var command = new Command(
+            "withdraw",
+            "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
+        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
+        return command;
+    }
+
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.WithdrawAsync(
+            new WithdrawRequest { Model = options.Model }, daemon.Unary());
+        session.Print("withdraw", json =>
+        {
+            json.WriteString("name", reply.Name);
+            json.WriteString("revision", reply.Revision);
+            json.WriteNumber("other_curators", reply.Others);
+        }, text => text.Line(reply.Others > 0
+            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
+                "also added it"
+            : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
+                "Holders can free the space with `weightswarm unshare " +
+                $"{ShellQuoting.Quote($"{reply.Name}@{reply.Revision}")} --now`"));
+        return ExitCode.Ok;
+    }
+}

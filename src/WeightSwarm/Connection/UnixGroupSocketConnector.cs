@@ -1,0 +1,88 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Cli.Connection;
+
+/// <summary>
+/// Connects to the system service for a user who joined its group after logging in. A login keeps the groups that it
+/// started with, so a child process, started through sg(1), connects an inherited socket. sg checks the membership.
+/// The command itself does not run under sg, because the files that it creates would get the service's group.
+/// </summary>
+internal static class UnixGroupSocketConnector
+{
+    /// <summary>The child's first argument. The second is the socket's descriptor.</summary>
+    public const string ChildArgument = "--connect-inherited-socket";
+
+    private const string Sg = "/usr/bin/sg", ProgramVariable = "WEIGHTSWARM_PROGRAM";
+    private const int UnixFamily = 1, StreamType = 1; // AF_UNIX, SOCK_STREAM
+    private const int NoSuchFile = 2, NoListener = 111; // ENOENT, ECONNREFUSED
+
+    // The child's exit codes. They differ from those of sg and the shell.
+    private const int Connected = 0, Refused = 10, Missing = 11, Denied = 12;
+
+    /// <summary>Whether sg exists, and would not ask this user for the group's password.</summary>
+    public static bool IsAvailable =>
+        File.Exists(Sg) && File.Exists("/etc/group") && IsMember(File.ReadLines("/etc/group"), Environment.UserName);
+
+    /// <summary>Whether the lines of group(5) list the user in the service's group.</summary>
+    internal static bool IsMember(IEnumerable<string> groups, string user) => user.Length > 0 && groups.Any(
+        line => line.Split(':') is [StateFolder.SystemUser, _, _, var members] && members.Split(',').Contains(user));
+
+    /// <exception cref="SocketException">The daemon is not running, or the membership could not be applied.</exception>
+    public static async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
+    {
+        // A socket from .NET would be closed on exec.
+        var descriptor = CreateSocket(UnixFamily, StreamType, 0);
+        if (descriptor < 0) throw new SocketException((int)SocketError.TooManyOpenSockets);
+        var handle = new SafeSocketHandle(descriptor, ownsHandle: true);
+        try
+        {
+            var code = await RunChildAsync(descriptor, cancellation);
+            return code == Connected ? new NetworkStream(new Socket(handle), ownsSocket: true)
+                : throw new SocketException((int)(code switch
+                {
+                    Refused => SocketError.ConnectionRefused,
+                    Missing => SocketError.AddressNotAvailable,
+                    _ => SocketError.AccessDenied,
+                }));
+        }
+        catch
+        {
+            handle.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects the inherited socket, in the child, and returns the exit code.</summary>
+    public static int ConnectInherited(int descriptor)
+    {
+        var path = StateFolder.GetControlSocketPath(StateFolder.SystemPath);
+        var address = new UnixDomainSocketEndPoint(path).Serialize();
+        // Closing a Socket could shut the connection down for the parent too.
+        return Connect(descriptor, address.Buffer.ToArray(), address.Size) == 0 ? Connected
+            : Marshal.GetLastPInvokeError() switch { NoListener => Refused, NoSuchFile => Missing, _ => Denied };
+    }
+
+    private static async Task<int> RunChildAsync(int descriptor, CancellationToken cancellation)
+    {
+        var command = FormattableString.Invariant($"exec \"${ProgramVariable}\" {ChildArgument} {descriptor}");
+        var start = new ProcessStartInfo(Sg, [StateFolder.SystemUser, "-c", command])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { [ProgramVariable] = Environment.ProcessPath, ["SHELL"] = "/bin/sh" },
+        };
+        using var child = Process.Start(start) ?? throw new SocketException((int)SocketError.AccessDenied);
+        await child.WaitForExitAsync(cancellation);
+        return child.ExitCode;
+    }
+
+    [DllImport("libc", EntryPoint = "socket")]
+    private static extern int CreateSocket(int family, int type, int protocol);
+
+    [DllImport("libc", EntryPoint = "connect", SetLastError = true)]
+    private static extern int Connect(int socket, byte[] address, int length);
+}

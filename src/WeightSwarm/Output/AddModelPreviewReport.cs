@@ -1,0 +1,74 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints what <c>add</c> would publish, before anything is added.</summary>
+internal static class AddModelPreviewReport
+{
+    private const int MaxFiles = 12;
+
+    /// <summary>Prints the preview and returns the exit code of the first problem.</summary>
+    public static ExitCode Print(CliSession session, PreviewReply preview)
+    {
+        session.Print(
+            "add-preview", json => json.WriteObjects("models", preview.Models, Write), text => Write(text, preview));
+        return preview.Models.FirstOrDefault(model => model.Problem is not null) is { } bad
+            ? (ExitCode)bad.Problem.ExitCode
+            : ExitCode.Ok;
+    }
+
+    public static void Write(TextOutput text, PreviewReply preview)
+    {
+        foreach (var model in preview.Models)
+        {
+            text.Line(GetHeadline(model));
+            if (model.Problem is not null) continue;
+            text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
+            text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
+            text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
+            foreach (var file in model.Largest.Take(MaxFiles))
+                text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
+            if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
+            foreach (var needed in model.Needed)
+                text.Fact("Needs",
+                    $"{ModelDependencyFormatter.FormatName(needed)}: {ModelDependencyFormatter.FormatState(needed)}");
+            text.Notes(model.Notes);
+        }
+    }
+
+    /// <summary>Prefixes a problem with its path, unless the message already contains it.</summary>
+    public static string FormatProblem(string path, string problem) =>
+        problem.Contains(path, StringComparison.Ordinal) ? problem : $"{path}: {problem}";
+
+    private static string GetHeadline(PreviewInfo model)
+    {
+        if (model.Problem is { } problem) return $"Cannot be added: {FormatProblem(model.Path, problem.Message)}";
+        var name = model.Revision.Length > 0 ? $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}"
+            : model.Name;
+        return model.Held ? $"Already shared and unchanged: {model.Alike}"
+            : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: already catalogued"
+            : model.Name.Length == 0 ? $"Seems to be {model.Alike}, which is catalogued"
+            : model.Alike.Length > 0 ? $"{name}: seems to be {model.Alike}, which is catalogued"
+            : $"{name}: new to the catalogue";
+    }
+
+    private static void Write(Utf8JsonWriter json, PreviewInfo model)
+    {
+        json.WriteString("path", model.Path);
+        json.WriteOptional("name", model.Name);
+        json.WriteOptional("revision", model.Revision);
+        json.WriteOptional("licence", model.Licence);
+        json.WriteNumber("files", model.Files);
+        json.WriteNumber("bytes", model.Bytes);
+        json.WriteBoolean("held", model.Held);
+        json.WriteOptional("alike", model.Alike);
+        json.WriteObjects("left_out", model.LeftOut, (item, left) =>
+        {
+            item.WriteString("path", left.Path);
+            item.WriteString("reason", left.Reason);
+        });
+        json.WriteStrings("notes", model.Notes);
+        ModelDependencyFormatter.Write(json, model.Needed);
+        json.WriteOptional("problem", model.Problem?.Message ?? "");
+    }
+}

@@ -1,0 +1,86 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+internal static class AddedModelsReport
+{
+    /// <summary>Prints the added models. In JSON, one is the top-level object; several form a "models" list.</summary>
+    public static ExitCode Print(CliSession session, IReadOnlyList<AddResult> results)
+    {
+        session.Print("add",
+            json =>
+            {
+                if (results is [var only]) Write(json, only);
+                else json.WriteObjects("models", results, Write);
+            },
+            text => WriteAll(text, results));
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Prints the results of <c>adopt</c>. JSON lists shared "models" and the rest as "skipped".</summary>
+    public static void PrintAdopted(
+        CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<DiscoveredModelRow> skipped) =>
+            session.Print(
+        "adopt",
+        json =>
+        {
+            json.WriteObjects("models", results, Write);
+            json.WriteObjects("skipped", skipped, (item, row) =>
+            {
+                item.WriteOptional("name", row.Model.Name);
+                item.WriteString("path", row.Model.Path);
+                item.WriteString("reason", row.PrivateReason);
+            });
+        },
+        text => WriteAll(text, results));
+
+    private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
+    {
+        foreach (var result in results) Write(text, result);
+        foreach (var needed in results.SelectMany(result => result.Needed).Where(ModelDependencyFormatter.IsMissing)
+            .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
+            .DistinctBy(needed => needed.Model))
+            text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
+                $"{ModelDependencyFormatter.FormatRemedy(needed)}");
+    }
+
+    private static void Write(Utf8JsonWriter json, AddResult result)
+    {
+        ModelJsonFields.WriteObject(json, result.Model);
+        json.WriteFacts(result.Facts);
+        json.WriteBoolean("existing", result.Existing);
+        json.WriteBoolean("held", result.Held);
+        json.WriteBoolean("proposed", result.Proposed);
+        json.WriteBoolean("preserved", result.Preserved);
+        json.WriteNumber("holders", result.Holders);
+        SpaceShortfallReport.WriteField(json, result.SpaceNeededBytes);
+        json.WriteStrings("notes", result.Notes);
+        ModelDependencyFormatter.Write(json, result.Needed);
+    }
+
+    private static void Write(TextOutput text, AddResult result)
+    {
+        var model = result.Model;
+        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}");
+        text.Fact("ID", model.InfoHashV2);
+        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
+            + Plural.Format(model.Slices, "part"));
+        text.WriteFacts(result.Facts);
+        text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
+            + (result.Preserved && !result.Held ? "" : ", including this one"));
+        text.Fact("Copies", result.Proposed
+            ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows the status"
+            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
+                $"exist");
+        SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes);
+        text.Notes(result.Notes);
+    }
+
+    private static bool IsSameName(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+
+    private static string GetHeadline(AddResult result) =>
+        result.Preserved ? "Already preserved, so nothing was fetched:"
+        : result.Held ? "Already shared and unchanged:"
+        : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";
+}

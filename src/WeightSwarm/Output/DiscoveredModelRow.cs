@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>A model that <c>adopt</c> found on this machine, with its status in the network.</summary>
+internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo Status)
+{
+    public string Title => Model.Title;
+
+    public bool IsShared => Status.Standing is "shared" or "proposed";
+
+    /// <summary>Whether the model is complete and not yet shared.</summary>
+    public bool CanBeShared => !IsShared && Reason.Length == 0;
+
+    /// <summary>Whether the network has fewer copies of the model than it wants, or none.</summary>
+    public bool NeedsCopy => Status.Standing is "missing" or "few";
+
+    /// <summary>Whether the model has no name, either in the catalogue or locally.</summary>
+    public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
+
+    /// <summary>Whether the model is uncatalogued and its licence is unknown.</summary>
+    public bool HasNoLicence => Status.Model.Length == 0 && Licence.Length == 0;
+
+    /// <summary>The licence in the model's files or, failing that, on Hugging Face; empty if unknown.</summary>
+    public string Licence => Model.Licence.Length > 0 ? Model.Licence : Status.Licence;
+
+    /// <summary>Message that says whether the name or the licence is missing, and how to supply it.</summary>
+    public string UnknownNotice => HasNoName
+        ? $"Cannot identify {Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
+        : $"The licence of {Title} is unknown: share it with `weightswarm adopt {ShellQuoting.Quote(Title)} " +
+            "--licence SPDX`";
+
+    /// <summary>
+    /// Why the model may be private, as a phrase to follow its name; empty if there is no such sign. Such a model is
+    /// shared only if the user names it. A model whose file hashes are already catalogued is not private.
+    /// </summary>
+    public string PrivateReason =>
+        Status.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
+        : Model.PrivateReason.Length > 0 ? Model.PrivateReason : Status.PrivateReason;
+
+    /// <summary>Message that explains why the model is skipped and how to share it anyway.</summary>
+    public string SkipNotice => $"{Title} {PrivateReason}, so it is shared only if you name it: `weightswarm adopt "
+        + ShellQuoting.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
+            : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name) + "`";
+
+    /// <summary>Why the model cannot be shared, as a phrase to follow its name; empty if it can.</summary>
+    public string Reason =>
+        Model.Missing is [var first, .. var more]
+            ? $"is missing {first}" + (more.IsEmpty ? "" : $" and {more.Length} more")
+        : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
+        : !Model.HasWeights ? "has no weight files"
+        : Status.IsTooSmall
+            ? $"does not contain a complete part of the catalogued model {Status.Model}: 'weightswarm restore " +
+                $"{ShellQuoting.Quote(Status.Model)} DIR' downloads the rest"
+        : "";
+
+    public string StatusText =>
+        Reason.Length > 0 && !IsShared ? Model.Problem.Length > 0 ? "cannot be shared" : "incomplete"
+        : Status.Standing switch
+        {
+            "missing" => "nobody has it",
+            "few" => $"{Status.Copies} of {Status.TargetCopies} copies",
+            "safe" => "safe",
+            "shared" => "already shared by this node",
+            "proposed" => "shared, waits for a curator",
+            _ => "watched by others",
+        };
+
+    /// <summary>Sorts the least replicated models first, and those that cannot be shared last.</summary>
+    public static ImmutableArray<DiscoveredModelRow> Sort(IEnumerable<DiscoveredModelRow> rows) =>
+        [.. rows.OrderBy(row => row.SortKey)];
+
+    private (int, double, string, string) SortKey => (
+        !Model.HasWeights ? 4 : !CanBeShared ? 3 : NeedsCopy ? 0 : 1,
+        Status.TargetCopies == 0 ? 0 : (double)Status.Copies / Status.TargetCopies, Title, Model.Revision);
+}

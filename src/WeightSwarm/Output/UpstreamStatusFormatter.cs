@@ -1,0 +1,41 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Describes a model's availability at its download origin (the URL that it came from).</summary>
+internal static class UpstreamStatusFormatter
+{
+    /// <summary>Whether the model is no longer available, unchanged, from the URL that it came from.</summary>
+    public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
+
+    /// <summary>
+    /// Describes what changed at the model's download origin, and the resulting target number of copies. Phrased to
+    /// follow the model's name.
+    /// </summary>
+    public static string DescribeChange(ModelHealth model, DateTimeOffset now) =>
+        $"{model.Origin.Words}, first seen {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. Its target is " +
+        $"now " +
+        $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
+
+    /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
+    public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
+
+    /// <summary>Writes the model's status at its download origin as the field "origin"; null if unknown.</summary>
+    public static void Write(Utf8JsonWriter json, OriginInfo? origin)
+    {
+        if (origin is null)
+        {
+            json.WriteNull("origin");
+            return;
+        }
+        json.WriteStartObject("origin");
+        json.WriteString("state", origin.State);
+        json.WriteString("host", origin.Host);
+        json.WriteOptional("detail", origin.Detail);
+        json.WriteTime("since", origin.SinceMs);
+        json.WriteTime("looked_at", origin.LookedMs);
+        json.WriteNumber("seen_by", origin.SeenBy);
+        json.WriteNumber("extra_copies", origin.ExtraCopies);
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,66 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints the metadata of a model's weights.</summary>
+internal static class WeightMetadataPrinter
+{
+    /// <summary>
+    /// Writes the weight metadata as the JSON field "facts", which is null if the files were not inspected. If unknown,
+    /// "parameters" and a data type's "bytes" are 0, and "architecture" is null.
+    /// </summary>
+    public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts)
+    {
+        if (facts is null)
+        {
+            writer.WriteNull("facts");
+            return;
+        }
+        writer.WriteStartObject("facts");
+        writer.WriteNumber("parameters", facts.Parameters);
+        writer.WriteObjects("dtypes", facts.Dtypes, (item, dtype) =>
+        {
+            item.WriteString("dtype", dtype.Dtype);
+            item.WriteNumber("parameters", dtype.Parameters);
+            item.WriteNumber("bytes", dtype.Bytes);
+        });
+        writer.WriteOptional("architecture", facts.Architecture);
+        writer.WriteStartObject("shards");
+        writer.WriteNumber("present", facts.ShardsPresent);
+        writer.WriteNumber("expected", facts.ShardsExpected);
+        writer.WriteStrings("missing", facts.MissingShards);
+        writer.WriteEndObject();
+        writer.WriteStrings("hazards", facts.Hazards);
+        writer.WriteNumber("broken_files", facts.BrokenFiles);
+        writer.WriteStrings("made_from", facts.MadeFrom);
+        writer.WriteEndObject();
+    }
+
+    /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
+    public static void WriteFacts(this TextOutput text, ModelFactsInfo? facts)
+    {
+        if (facts is null) return;
+        text.Fact("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
+            + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
+        if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
+        text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
+        text.Fact("Hazards", string.Join(", ", facts.Hazards));
+        if (facts.BrokenFiles > 0)
+            text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, preserved as added");
+        if (facts.MadeFrom.Count > 0) text.Fact("Made from", string.Join(", ", facts.MadeFrom));
+    }
+
+    private static string FormatDtype(DtypeInfo dtype) =>
+        $"{dtype.Dtype} " +
+        $"{FormatGrouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({ByteSize.FormatCompact(dtype.Bytes)})")}";
+
+    private static string FormatMissing(ModelFactsInfo facts)
+    {
+        var count = facts.ShardsExpected - facts.ShardsPresent;
+        return count == 0
+            ? "" : $"; {MissingFilesFormatter.IncompleteLabel}; " +
+                $"{MissingFilesFormatter.FormatFiles(count, facts.MissingShards)}";
+    }
+
+    private static string FormatGrouped(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,150 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>
+/// A mounted exFAT, FAT or NTFS volume. Its files have no owners of their own, so only its mount options can give the
+/// service access, and only to the whole volume.
+/// </summary>
+internal sealed class FatOrNtfsVolume
+{
+    private const string Fstab = "/etc/fstab";
+    private const int AllRights = 0b111_111_111, GroupAll = 0b000_111_000, GroupReadWrite = 0b000_110_000;
+
+    // Options that affect file names or safe removal, and so must survive the remount.
+    private static readonly string[] _keptOptions = ["iocharset", "codepage", "utf8", "shortname", "flush", "errors"];
+
+    private readonly HostMachine _machine;
+    private readonly CancellationToken _cancellation;
+
+    private FatOrNtfsVolume(HostMachine machine, CancellationToken cancellation) =>
+        (_machine, _cancellation) = (machine, cancellation);
+
+    public required string MountPoint { get; init; }
+
+    /// <summary>The file system type, as mount(8) names it.</summary>
+    public required string Type { get; init; }
+
+    /// <summary>Whether the service's user can write to it as it is mounted now.</summary>
+    public required bool IsWritable { get; init; }
+
+    private string Device { get; init; } = "";
+
+    private string Uuid { get; init; } = "";
+
+    private string[] Options { get; init; } = [];
+
+    private (string User, string Group, int Mode) Owner { get; init; }
+
+    /// <summary>Returns the volume of an existing folder; null if its file system supports ownership.</summary>
+    public static async Task<FatOrNtfsVolume?> FindAsync(
+        HostMachine machine, string folder, CancellationToken cancellation)
+    {
+        var path = machine.ResolvePath(folder);
+        if (await RunAsync("stat", "--file-system", "--format=%T", path) is not ("exfat" or "msdos" or "fuseblk"))
+            return null;
+        using var found = JsonDocument.Parse(
+            await RunAsync("findmnt", "--json", "--output", "TARGET,SOURCE,FSTYPE,OPTIONS", "--target", path));
+        var mount = found.RootElement.GetProperty("filesystems").EnumerateArray().Last();
+        var (point, device, type) = (Get("target"), Get("source"), Get("fstype"));
+        if (type == "fuseblk")
+            type = await ProbeAsync("TYPE") switch { "exfat" => "exfat-fuse", "ntfs" => "ntfs-3g", _ => "" };
+        if (type.Length == 0) return null;
+        var owner = (await RunAsync("stat", "--format=%u %g %a %U %G", machine.ResolvePath(point))).Split(' ');
+        var mode = Convert.ToInt32(owner[2], 8);
+        var rights = owner[3] == ServiceInstaller.User ? mode >> 6
+            : owner[4] == ServiceInstaller.User ? mode >> 3 : mode;
+        return new FatOrNtfsVolume(machine, cancellation)
+        {
+            MountPoint = point,
+            Type = type,
+            IsWritable = (rights & 7) == 7,
+            Device = device,
+            Uuid = await ProbeAsync("UUID"),
+            Options = Get("options").Split(','),
+            Owner = (owner[0], owner[1], mode),
+        };
+
+        string Get(string name) => mount.GetProperty(name).GetString() ?? "";
+
+        Task<string> ProbeAsync(string tag) =>
+            RunAsync("blkid", "--probe", "--output", "value", "--match-tag", tag, Get("source"));
+
+        async Task<string> RunAsync(string program, params string[] arguments) =>
+            await machine.Run(program, arguments, cancellation) is { Code: 0 } result ? result.Output : "";
+    }
+
+    /// <summary>
+    /// Mounts the volume again with write access for the service's group, and records that in /etc/fstab. Its owner
+    /// and other users keep their access. Changes nothing if it fails.
+    /// </summary>
+    /// <exception cref="CliException">The volume is busy, read-only, or already listed in /etc/fstab.</exception>
+    public async Task ShareWithServiceAsync(uint serviceGroup)
+    {
+        var fileMode = FindFileMode();
+        var shared = FormatOptions(
+            serviceGroup.ToString(CultureInfo.InvariantCulture), Owner.Mode | GroupAll, fileMode | GroupReadWrite);
+        var fstab = _machine.ResolvePath(Fstab);
+        var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, _cancellation) : "";
+        CheckCanRemount(table, shared);
+        if (await RunAsync("umount", MountPoint) is { Code: not 0 } busy)
+            throw new CliException(ExitCode.Refused, "volume-busy",
+                $"cannot remount '{MountPoint}' ({busy.Output}): close the programs and shells that use it, and " +
+                "repeat this command");
+        if (await MountAsync(shared) is { Code: not 0 } failed)
+        {
+            var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode, fileMode))).Code == 0;
+            throw new CliException(ExitCode.Failure, "mount-failed",
+                $"cannot mount '{MountPoint}' for the service ({failed.Output})" +
+                (isBack ? "; it is mounted as before" : "; unplug the disk and plug it in again"));
+        }
+        // `users` lets the desktop mount and eject it without a password, as before. Appending cannot damage the table.
+        await File.AppendAllTextAsync(fstab,
+            (table is "" or [.., '\n'] ? "" : "\n") + "# Added by weightswarm, so that its service can write here.\n" +
+            $"UUID={Uuid} {Escape(MountPoint)} {Type} {shared},users,exec,nofail,x-systemd.device-timeout=10s 0 0\n",
+            CancellationToken.None);
+    }
+
+    private void CheckCanRemount(string table, string shared)
+    {
+        var point = ShellQuoting.Quote(MountPoint);
+        if (Options.Contains("ro"))
+            throw new CliException(ExitCode.Refused, "read-only",
+                $"'{MountPoint}' is mounted read-only: repair its file system if `sudo dmesg` shows errors, and " +
+                "mount it again");
+        var isListed = table.Split('\n').Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .Any(fields => fields is [[not '#', ..] source, var target, ..]
+                && (source == $"UUID={Uuid}" || source == Device || target.TrimEnd('/') == Escape(MountPoint)));
+        if (isListed || Uuid.Length == 0)
+            throw new CliException(ExitCode.Refused, "mount-options",
+                $"the service cannot write to '{MountPoint}', and its file system ({Type}) has no file owners: " +
+                $"give it the options {shared} in {Fstab}, run `sudo umount {point} && sudo mount {point}`, and " +
+                "repeat this command");
+    }
+
+    /// <summary>Returns the mode of the volume's files. FUSE does not list its masks, so a file is examined.</summary>
+    private int FindFileMode() =>
+        Options.FirstOrDefault(option => option.StartsWith("fmask=", StringComparison.Ordinal)) is { } mask
+            ? ~Convert.ToInt32(mask.Split('=')[1], 8) & AllRights
+        : Directory.EnumerateFiles(_machine.ResolvePath(MountPoint), "*", SearchOption.AllDirectories)
+            .FirstOrDefault() is { } file ? (int)File.GetUnixFileMode(file) & AllRights : Owner.Mode;
+
+    private static string FormatMask(int mode) => Convert.ToString(~mode & AllRights, 8).PadLeft(3, '0');
+
+    private string FormatOptions(string group, int folderMode, int fileMode) => string.Join(',',
+    [
+        $"uid={Owner.User}", $"gid={group}", $"dmask={FormatMask(folderMode)}", $"fmask={FormatMask(fileMode)}",
+        .. Options.Where(option => _keptOptions.Contains(option.Split('=')[0])), "nosuid", "nodev", "X-mount.mkdir",
+    ]);
+
+    private Task<ExternalProgramResult> MountAsync(string options) =>
+        RunAsync("mount", "-t", Type, "-o", options, Device, MountPoint);
+
+    // Not cancellable: Ctrl-C must not leave the disk unmounted.
+    private Task<ExternalProgramResult> RunAsync(string program, params string[] arguments) =>
+        _machine.Run(program, arguments, CancellationToken.None);
+
+    /// <summary>Escapes a field of fstab(5), so that a disk's label cannot add fields or lines.</summary>
+    private static string Escape(string field) => string.Concat(field.Select(
+        c => c is <= ' ' or '\\' ? $"\\{Convert.ToString(c, 8).PadLeft(3, '0')}" : c.ToString()));
+}

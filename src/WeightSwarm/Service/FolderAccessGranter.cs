@@ -1,0 +1,147 @@
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>
+/// Offers to open a folder to the sandboxed service when a command needs it, and restarts the service so that the
+/// command can carry on.
+/// </summary>
+/// <param name="session">The command's session.</param>
+/// <param name="machine">The machine of the service.</param>
+/// <param name="yes">Whether the user has agreed in advance.</param>
+internal sealed class FolderAccessGranter(CliSession session, HostMachine machine, bool yes)
+{
+    private const int MaxListed = 3;
+
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
+        _startTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly ServiceInstaller _installer = new(machine, _ => { }, session.Cancellation);
+    private readonly ServiceFolderAccess _folders = new(machine, _ => { }, session.Cancellation);
+
+    /// <summary>Whether the daemon is the service, this process may change it, and the user can agree.</summary>
+    public bool CanOffer => CanOpen && (yes || session.CanAsk);
+
+    private bool CanOpen => machine is { IsRoot: true, HasSystemd: true } && _installer.IsInstalled
+        && session.DaemonFolder == machine.ResolvePath(StateFolder.SystemPath);
+
+    /// <summary>Runs work that writes to a folder, and again after opening the folder if the service cannot.</summary>
+    /// <param name="path">The folder's absolute path; empty for the service's default.</param>
+    /// <param name="work">Receives the folder to use, which may be the service's subfolder of the path.</param>
+    public async Task<T> WriteAsync<T>(string path, Func<string, Task<T>> work)
+    {
+        try
+        {
+            return await work(path);
+        }
+        catch (Exception e) when (ToError(e) is { Code: "not-writable" } error && CanOpen && path.Length > 0
+            && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
+        {
+            if (!CanOffer) throw AddHint(error);
+            var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
+            Confirm($"The service is sandboxed and cannot write to {path}.", Describe(folder));
+            await GrantAsync([folder], []);
+            return await work(folder.Path);
+        }
+    }
+
+    /// <summary>
+    /// Runs work that reads an absolute path. If the service cannot, opens the files there that the filter selects, and
+    /// runs it again.
+    /// </summary>
+    public async Task<T> ReadAsync<T>(string path, Func<ModelFileFilter> createFilter, Func<Task<T>> work)
+    {
+        try
+        {
+            return await work();
+        }
+        catch (Exception e) when (ToError(e) is { Code: "unreadable" } error && CanOpen
+            && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
+        {
+            if (!CanOffer) throw AddHint(error);
+            var files = new ServiceAcls(machine).ListSelected(path, createFilter());
+            if (!await OpenForReadingAsync([(path, files)])) throw;
+            return await work();
+        }
+    }
+
+    /// <summary>Offers to let the service read some folders. Returns false if there is nothing to change.</summary>
+    /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
+    /// <exception cref="CliException">The user declined, or a folder cannot be opened.</exception>
+    public async Task<bool> OpenForReadingAsync(IEnumerable<(string Path, IEnumerable<string> Files)> wanted)
+    {
+        List<ServiceReadableFolder> folders = [];
+        foreach (var (path, files) in wanted)
+            folders.Add(
+                _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.Caller?.User));
+        folders.RemoveAll(folder => folder.Binds.Count + folder.Acls.Count == 0);
+        if (folders.Count == 0) return false;
+        Confirm($"The service is sandboxed and cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
+        [
+            .. folders.SelectMany(folder => folder.Binds).Distinct()
+                .Select(path => $"make {path} visible to the service, read-only"),
+            .. Describe([.. folders.SelectMany(folder => folder.Acls).Distinct()]),
+        ]);
+        await GrantAsync([], folders);
+        return true;
+    }
+
+    private static CliException? ToError(Exception e) =>
+        e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null);
+
+    private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)
+    {
+        Details = ["With --yes, this command opens the folder to the service and carries on."],
+    };
+
+    private static IEnumerable<string> Describe(ServiceWritableFolder folder)
+    {
+        if (folder.Volume is { IsWritable: false } volume)
+            yield return $"remount {volume.MountPoint} and add it to /etc/fstab; its file system has no file " +
+                "owners, so the service can then write anywhere on that disk";
+        yield return folder.Exists ? $"let the service write to {folder.Path}"
+            : $"create {folder.Path} for the service";
+        foreach (var change in Describe(folder.Acls)) yield return change;
+    }
+
+    private static IEnumerable<string> Describe(IReadOnlyList<ServiceAcl> acls)
+    {
+        foreach (var same in acls.GroupBy(acl => acl.Rights == PosixAcl.Search ? "pass through" : "read"))
+            yield return $"add an ACL entry that lets its user {same.Key} {Summarise([.. same.Select(a => a.Path)])}";
+    }
+
+    private static string Summarise(IReadOnlyList<string> paths) => string.Join(", ", paths.Take(MaxListed))
+        + (paths.Count > MaxListed ? $" and {paths.Count - MaxListed} more" : "");
+
+    private void Confirm(string problem, IEnumerable<string> changes)
+    {
+        session.PrintHint($"{problem} This command will:");
+        foreach (var change in changes.Append("restart the service")) session.PrintHint($"  - {change}");
+        if (!yes && !session.Confirm("Continue?", byDefault: true))
+            throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+    }
+
+    private async Task GrantAsync(
+        IReadOnlyList<ServiceWritableFolder> writable, IReadOnlyList<ServiceReadableFolder> readable)
+    {
+        await _installer.GrantAndRestartAsync(writable, readable);
+        var clock = session.Terminal.Clock;
+        for (var started = clock.GetTimestamp(); ; await Task.Delay(_pollInterval, clock, session.Cancellation))
+            try
+            {
+                using var daemon = await session.ConnectAsync();
+                await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
+                return;
+            }
+            catch (RpcException e) when (
+                e.StatusCode == StatusCode.Unavailable && clock.GetElapsedTime(started) < _startTimeout)
+            {
+                // It is still loading its models.
+            }
+    }
+}

@@ -1,0 +1,54 @@
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>Adds a user to the group whose members may control the system service.</summary>
+internal sealed class GroupMembershipStep(CliSession session, HostMachine machine, SetupPrompt prompt)
+{
+    private const string Group = StateFolder.SystemUser;
+
+    private bool IsService => session.DaemonFolder == StateFolder.SystemPath;
+
+    /// <exception cref="CliException">The value of <c>--user</c> cannot be given access.</exception>
+    public async Task ValidateAsync(string? user)
+    {
+        if (user is null or SetupOptions.None) return;
+        if (!IsService)
+            throw new CliException(
+                ExitCode.Usage, "usage",
+                $"--user applies only to the system service, not to the daemon for {session.DaemonFolder}");
+        var groups = await ListGroupsAsync(user) ?? throw new CliException(
+            ExitCode.NotFound, "no-such-user", $"there is no user '{user}' on this machine: check --user");
+        if (!machine.IsRoot && !groups.Contains(Group))
+            throw new CliException(
+                ExitCode.Refused, "needs-root",
+                $"giving a user access requires root: run `sudo weightswarm setup --user {ShellQuoting.Quote(user)}`");
+    }
+
+    /// <summary>Returns the named user, or else the one who ran sudo, if that user now has access.</summary>
+    public async Task<string?> RunAsync(string? named)
+    {
+        var user = named ?? (machine.IsRoot ? session.Terminal.Environment("SUDO_USER") : null);
+        if (!IsService || user is null or "" or "root" or SetupOptions.None) return null;
+        if (await ListGroupsAsync(user) is not { } groups) return null;
+        if (groups.Contains(Group)) return user;
+        if (named is null && !await ConfirmAsync(user)) return null;
+        // Unlike usermod, gpasswd also takes accounts from a directory service.
+        var result = await machine.Run("gpasswd", ["--add", user, Group], session.Cancellation);
+        return result.Code == 0 ? user : throw new CliException(
+            ExitCode.Failure, "program-failed", $"cannot add '{user}' to the group '{Group}': {result.Output}");
+    }
+
+    private async Task<bool> ConfirmAsync(string user)
+    {
+        prompt.Introduce($"Members of the group '{Group}' control the node, which includes deleting its models.");
+        return prompt.HasAnswers && await prompt.ConfirmAsync($"Let {user} use it without sudo?", fallback: true);
+    }
+
+    /// <summary>Returns a user's groups in the account database; null if there is no such user.</summary>
+    private async Task<string[]?> ListGroupsAsync(string user) =>
+        await machine.Run("id", ["--groups", "--name", "--", user], session.Cancellation) is { Code: 0 } result
+            ? result.Output.Split(' ') : null;
+}

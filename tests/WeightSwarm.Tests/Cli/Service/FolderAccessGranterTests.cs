@@ -1,0 +1,206 @@
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Service;
+
+/// <summary>How commands open a folder to the sandboxed service. tests/service does the same under systemd.</summary>
+public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
+{
+    private const string Disk = "/media/ann/my disk", Restart = "systemctl restart weightswarm.service";
+    private const UnixFileMode Private = (UnixFileMode)0b111_000_000, PrivateFile = (UnixFileMode)0b110_000_000;
+
+    private static readonly UnixUser _service = new(4321, [4320]), _stranger = new(4322, [4322]);
+
+    private readonly FakeMachine _machine = new();
+    private FakeDaemon _daemon = null!;
+
+    public async Task InitializeAsync()
+    {
+        _daemon = await FakeDaemon.StartAsync();
+        Directory.CreateDirectory(At("/var/lib"));
+        Directory.CreateSymbolicLink(At("/var/lib/weightswarm"), _daemon.StateFolder);
+        Create(SystemdServiceUnit.PackagedPath);
+        Directory.CreateDirectory(At(Disk));
+        File.SetUnixFileMode(At("/media/ann"), Private);
+        _machine.Results["stat --dereference --format=%U"] = new(0, "ann");
+        _machine.Results["stat --dereference --format=%m"] = new(0, Disk);
+    }
+
+    public async Task DisposeAsync() => await _daemon.DisposeAsync();
+
+    public void Dispose() => _machine.Dispose();
+
+    [Fact]
+    public async Task Donate_OnADesktopDisk_OpensItAndCarriesOn()
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var result = await RunAsync("\n", "donate", "1GB", Disk);
+        Assert.True(result.Code == 0, result.Error);
+        Assert.Contains("pass through /media/ann", result.Error, StringComparison.Ordinal);
+        Assert.Equal($"{Disk}/weightswarm", _daemon.Control.Requests.OfType<DonateRequest>().Last().Path);
+        Assert.Contains($"ReadWritePaths=\"-{Disk}\"", File.ReadAllLines(At(SystemdFolderAccessDropIn.Path)));
+        Assert.True(_service.CanSearch(At("/media/ann")));
+        Assert.False(_service.CanRead(At("/media/ann")) || _stranger.CanSearch(At("/media/ann")));
+    }
+
+    [Theory]
+    [InlineData("n\n", "nothing was changed")]
+    [InlineData("", "nothing was changed")]
+    [InlineData(null, "--yes")]
+    public async Task Donate_WithoutConsent_ChangesNothing(string? answers, string message)
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var result = await RunAsync(answers, "donate", "1GB", Disk);
+        Assert.Equal(1, result.Code);
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+        Assert.All(_machine.Runs, line => Assert.StartsWith("stat ", line, StringComparison.Ordinal));
+        Assert.False(_service.CanSearch(At("/media/ann")));
+    }
+
+    [Theory]
+    [InlineData("--json", false)]
+    [InlineData("--yes", true)]
+    public async Task Setup_WithoutATerminal_OpensAFolderOnlyWithYes(string option, bool opens)
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var donate = _daemon.Control.Replies;
+        _daemon.Control.Replies = cancellation => _daemon.Control.Requests[^1] is StatusRequest
+            ? new IMessage[] { new StatusReply { Network = new NetworkInfo() } }.ToAsyncEnumerable()
+            : donate(cancellation);
+        var result = await RunAsync(null, "setup", "--donate", "1GB", "--folder", Disk, option);
+        Assert.Equal((opens ? 0 : 1, opens), (result.Code, _machine.Runs.Contains(Restart)));
+    }
+
+    [Fact]
+    public async Task Donate_ThroughALinkToASystemFolder_IsRefused()
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        Directory.CreateDirectory(At("/etc"));
+        Directory.CreateSymbolicLink(At("/media/link"), "../etc");
+        Assert.Equal(5, (await RunAsync(null, "donate", "1GB", "/media/link", "--yes")).Code);
+        Assert.Empty(_machine.Runs);
+    }
+
+    [Fact]
+    public async Task Donate_OnExfat_RemountsItForTheServicesGroup()
+    {
+        UseExfat("# no line break at the end");
+        var result = await RunAsync(null, "donate", "1GB", Disk, "--yes");
+        Assert.True(result.Code == 0, result.Error);
+        const string Options = "uid=1000,gid=4320,dmask=002,fmask=117,iocharset=utf8,nosuid,nodev,X-mount.mkdir";
+        Assert.Contains($"mount -t exfat -o {Options} /dev/sdb1 {Disk}", _machine.Runs);
+        var table = File.ReadAllLines(At("/etc/fstab"));
+        Assert.Equal("# no line break at the end", table[0]);
+        Assert.StartsWith($@"UUID=AB-CD /media/ann/my\040disk exfat {Options},", table[^1], StringComparison.Ordinal);
+        Assert.Contains(",nofail", table[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("UUID=AB-CD /mnt/x exfat defaults 0 0\n", "none", "give it the options uid=1000,gid=4320")]
+    [InlineData("", "umount", "close the programs")]
+    [InlineData("", "mount -t exfat -o uid=1000,gid=4320", "it is mounted as before")]
+    public async Task Donate_OnExfatThatCannotBeRemounted_LeavesFstabAlone(string table, string fails, string message)
+    {
+        UseExfat(table);
+        _machine.Results[fails] = new(32, "failed");
+        var result = await RunAsync(null, "donate", "1GB", Disk, "--yes");
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+        Assert.Equal(table, File.ReadAllText(At("/etc/fstab")));
+        Assert.DoesNotContain(Restart, _machine.Runs);
+    }
+
+    [Fact]
+    public async Task Add_PrivateFiles_BecomeReadableToTheServiceOnly_ButNotThroughLinks()
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        var (weights, key) = (Create("/home/ann/m/sub/w.bin"), Create("/home/ann/.ssh/key"));
+        File.CreateSymbolicLink(At("/home/ann/m/link"), key);
+        var result = await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes");
+        Assert.True(result.Code == 0, result.Error);
+        Assert.Contains("BindReadOnlyPaths=-/home/ann/m", File.ReadAllLines(At(SystemdFolderAccessDropIn.Path)));
+        Assert.True(_service.CanRead(weights));
+        Assert.False(_stranger.CanRead(weights) || _service.CanRead(key));
+    }
+
+    [Fact]
+    public async Task Add_OpensNeitherSkippedFiles_NorTheFoldersOfLinks()
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        string[] closed = [Create("/home/ann/m/.env"), Create("/home/ann/m/.git/config")];
+        File.CreateSymbolicLink(At("/home/ann/m/link"), Create("/home/ann/documents/a.txt"));
+        Assert.Equal(0, (await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes")).Code);
+        Assert.DoesNotContain(closed, _service.CanRead);
+        Assert.Equal(
+            ["BindReadOnlyPaths=-/home/ann/m", "BindReadOnlyPaths=-/home/ann/documents/a.txt"],
+            File.ReadAllLines(At(SystemdFolderAccessDropIn.Path))[^2..]);
+    }
+
+    [Fact]
+    public async Task InstallWithRead_LeavesPrivateFilesPrivate()
+    {
+        var key = Create("/home/ann/.ssh/key");
+        var run = new CliRun { Machine = _machine.Machine with { FindUser = _ => _service } };
+        Assert.Equal(0, (await run.RunAsync(["service", "install", "--read", "/home/ann"])).Code);
+        Assert.Equal(PrivateFile, File.GetUnixFileMode(key));
+    }
+
+    [Fact]
+    public async Task Add_AWholeHomeFolder_IsNotOffered()
+    {
+        FailUntilRestart("unreadable", new AddEvent());
+        var file = Create("/home/ann/w.bin");
+        Assert.Equal(5, (await RunAsync(null, "add", "/home/ann", "--name", "a/b", "--yes")).Code);
+        Assert.False(_service.CanRead(file));
+    }
+
+    [Fact]
+    public void Grant_DoesNotReviveRightsThatTheMaskWithheld()
+    {
+        var file = Create("/data/file");
+        PosixAcl.Grant(file, _stranger.Id, PosixAcl.Read);
+        File.SetUnixFileMode(file, PrivateFile);
+        PosixAcl.Grant(file, _service.Id, PosixAcl.Read);
+        Assert.Equal((true, false), (_service.CanRead(file), _stranger.CanRead(file)));
+    }
+
+    private string At(string path) => _machine.Root + path;
+
+    private string Create(string path)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(At(path))!);
+        File.WriteAllText(At(path), "");
+        File.SetUnixFileMode(At(path), PrivateFile);
+        return At(path);
+    }
+
+    private void UseExfat(string table)
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        File.WriteAllText(Create("/etc/fstab"), table);
+        _machine.Results["stat --file-system"] = new(0, "exfat");
+        _machine.Results["stat --format=%u"] = new(0, "1000 1000 755 ann ann");
+        _machine.Results["blkid"] = new(0, "AB-CD");
+        _machine.Results["findmnt"] = new(0, $$"""
+            {"filesystems": [{"target": "{{Disk}}", "source": "/dev/sdb1", "fstype": "exfat",
+              "options": "rw,uid=1000,fmask=0177,iocharset=utf8"}]}
+            """);
+    }
+
+    private void FailUntilRestart(string code, IMessage reply) => _daemon.Control.Replies = _ =>
+        !_machine.Runs.Contains(Restart)
+            ? throw new RpcException(
+                new Status(StatusCode.Internal, "sandboxed"), new Metadata { { "weightswarm-code", code } })
+            : new[] { _daemon.Control.Requests[^1] is DonationsRequest ? new DonationsReply() : reply }
+                .ToAsyncEnumerable();
+
+    private Task<CliResult> RunAsync(string? answers, params string[] args) => new CliRun
+    {
+        Machine = _machine.Machine with { FindUser = _ => _service },
+        IsTerminal = answers is not null,
+        Answers = answers,
+        Width = 200,
+    }.RunAsync(["--state", At("/var/lib/weightswarm"), .. args]);
+}

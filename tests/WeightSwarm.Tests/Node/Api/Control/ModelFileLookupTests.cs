@@ -1,0 +1,58 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Node.Api.Control;
+
+/// <summary>Tests which commit supplies the requested files when selections of several are catalogued.</summary>
+public sealed class ModelFileLookupTests
+{
+    // The first is the current main.
+    private static readonly (Entry Entry, string Files)[] _catalogue =
+    [
+        (Create(1, "main", 40), "README.md m-Q4_0.gguf"),
+        (Create(2, "main", 10), "README.md m-Q8_0.gguf m-Q5_0.gguf"),
+        (Create(3, "main", 20), "README.md m-Q8_0.gguf"),
+        (Create(4, "refs/pr/4", 30), "README.md m-Q2_K.gguf"),
+        (Create(5, "", 0), "m-Q6_K.gguf"),
+    ];
+
+    [Theory]
+    [InlineData("", "README.md", 1)]
+    [InlineData("", "README.md *Q8_0*", 3)]
+    [InlineData("", "README.md *.bin", 1)]
+    [InlineData("", "README.md *Q5_0* *.bin", 2)]
+    [InlineData("Q8_0", "", 3)]
+    [InlineData("Q6_K", "", 5)]
+    public async Task LatestMainThatHasEverything_IsChosen(string tag, string patterns, int expected) =>
+        Assert.Same(_catalogue[expected - 1].Entry, await FindAsync(tag, patterns));
+
+    [Theory]
+    [InlineData("Q2_K", "", "no-such-file")]
+    [InlineData("", "*Q2_K*", "no-such-file")]
+    [InlineData("", "*Q4_0* *Q8_0*", "ambiguous")]
+    public async Task FilesOfAPullRequestOrOfTwoCommits_AreNotChosen(string tag, string patterns, string code) =>
+        Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => FindAsync(tag, patterns))).Code);
+
+    private static async Task<Entry> FindAsync(string tag, string patterns)
+    {
+        ImmutableArray<Entry> all = [.. _catalogue.Select(one => one.Entry)];
+        var paths = _catalogue.SelectMany(one => one.Files.Split(' '), (one, path) => (one.Entry, Path: path)).ToList();
+        var (entries, _) = await ModelFileLookup.FindRevisionAsync(
+            "org/m", [[all[0]], .. ModelFileLookup.ListFormerMains(all.RemoveAt(0))], tag,
+            [.. patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern))],
+            revision => Task.FromResult((
+                paths.Where(one => revision.Contains(one.Entry)).ToLookup(one => one.Entry.ModelId, one => one.Path),
+                "")));
+        return Assert.Single(entries);
+    }
+
+    private static Entry Create(byte number, string branch, long seenMs) =>
+        NamedEntry.Create("org/m", $"{new string((char)('0' + number), 40)}+a", number) with
+        {
+            Aliases = branch.Length == 0 ? ModelAliases.None : ModelAliases.Create([new(branch, false, seenMs)], []),
+        };
+}

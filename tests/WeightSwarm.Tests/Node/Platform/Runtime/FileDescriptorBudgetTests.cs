@@ -1,0 +1,44 @@
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Platform.Runtime;
+
+public sealed class FileDescriptorBudgetTests
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(224)]
+    public void Shares_AllInUse_FitInEveryLimit(int runtime)
+    {
+        foreach (var limit in Enumerable.Range(256 + runtime, 70_000).Append(int.MaxValue))
+        {
+            var budget = new FileDescriptorBudget(limit, runtime);
+            var temporary = FileDescriptorBudget.PerIdleEngine + Sum(budget.TemporaryEngine);
+            var total = runtime + FileDescriptorBudget.Reserved + Sum(budget.MainEngine)
+                + (budget.Restores + FileDescriptorBudget.DownloadEngines) * temporary + budget.GossipConnections
+                + 2L * budget.HttpConnections + budget.ControlConnections + 2L * budget.WebSeedConnections
+                + budget.FolderWatchers + 2L * budget.Tunnels;
+            Assert.InRange(total, budget.MinLimit / 2, limit);
+        }
+    }
+
+    [Fact]
+    public void Shares_BelowTheMinimum_StayUsable()
+    {
+        var budget = new FileDescriptorBudget(64);
+
+        Assert.Equal(256, budget.MinLimit);
+        Assert.Equal(new EngineDescriptorLimits(17, 23), budget.MainEngine);
+        Assert.Equal(new EngineDescriptorLimits(4, 10), budget.TemporaryEngine);
+    }
+
+    [Fact]
+    public void Shares_UnderTheServiceLimit_AreNotReduced()
+    {
+        var budget = new FileDescriptorBudget(65_536);
+
+        Assert.Equal(new EngineDescriptorLimits(256, 800), budget.MainEngine);
+        Assert.Equal((256, 512, 32), (budget.TemporaryEngine.Files, budget.GossipConnections, budget.FolderWatchers));
+    }
+
+    private static long Sum(EngineDescriptorLimits share) => share.Files + share.Connections;
+}
