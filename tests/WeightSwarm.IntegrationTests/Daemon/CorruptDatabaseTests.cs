@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -49,7 +50,7 @@ public sealed class CorruptDatabaseTests
         var (id, database) = (node.Id, Path.Combine(node.State, "weightswarm.db"));
         Assert.True(File.Exists($"{database}.copy"), "the database has no backup");
         if (!hasBackup) File.Delete($"{database}.copy");
-        using (var file = File.OpenWrite(database)) file.SetLength(file.Length - 5 * 4096);
+        using (var file = SharedFile.OpenWrite(database)) file.SetLength(file.Length - 5 * 4096);
         var damaged = ModelFolder.ComputeSha256(database);
 
         await node.RestartAsync();

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -29,7 +30,7 @@ public sealed class InPlaceTests
 
         // While the daemon is stopped, another file is truncated.
         await swarm[0].TerminateAsync(TimeSpan.FromSeconds(30));
-        using (var file = File.OpenWrite(Path.Combine(folder, GetFileName(2)))) file.SetLength(1000);
+        using (var file = SharedFile.OpenWrite(Path.Combine(folder, GetFileName(2)))) file.SetLength(1000);
         var changed = ModelFolder.Fingerprint(folder);
         await swarm[0].RestartAsync();
         await WaitForSlicesHeldAsync(swarm, Files - 3);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -84,7 +85,7 @@ public sealed class PartialRestoreTests
     {
         var target = swarm.At("part");
         Assert.Equal(0, (await swarm[1].RunAsync("restore", "--verify", Model, target)).ExitCode);
-        using (var file = File.Open(Path.Combine(target, "model-00001-of-00003.bin"), FileMode.Open))
+        using (var file = SharedFile.OpenWrite(Path.Combine(target, "model-00001-of-00003.bin")))
             file.WriteByte((byte)(file.ReadByte() ^ 1));
         File.Delete(Path.Combine(target, "config.json"));
         File.WriteAllText(Path.Combine(target, "notes", "empty"), "no more");

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
@@ -43,7 +44,7 @@ public sealed class DiskRecoveryTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var folder = swarm.At("org--model");
         ModelFolder.Write(folder, "weights.bin", Slices * ModelFolder.MiB, seed: 1);
-        await using (var file = File.OpenWrite(Path.Combine(folder, "weights.bin")))
+        await using (var file = SharedFile.OpenWrite(Path.Combine(folder, "weights.bin")))
         {
             file.Position = 2 * ModelFolder.MiB - zerosBeforeBoundary;
             await file.WriteAsync(new byte[2 * ModelFolder.MiB]);

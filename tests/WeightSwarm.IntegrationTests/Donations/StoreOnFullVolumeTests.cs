@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
@@ -46,7 +47,7 @@ public sealed class StoreOnFullVolumeTests : IDisposable
 
     private void FillVolume()
     {
-        using var rest = File.OpenWrite(_volume.At("rest"));
+        using var rest = SharedFile.OpenWrite(_volume.At("rest"));
         var block = new byte[4096];
         try
         {

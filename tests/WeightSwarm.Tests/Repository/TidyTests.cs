@@ -47,6 +47,11 @@ public class TidyTests
             Texts, new Regex(string.Join('|', _machineFolders.Select(folder => $@"(?<![\w.\-*$}}])/{folder}/")))));
 
     [Fact]
+    public void Tests_DoNotLockTheFilesThatTheyDamage() => RepositoryFiles.AssertNone(
+        "use SharedFile.OpenWrite, because an exclusive lock races with background readers",
+        RepositoryFiles.Matches(TestSources, new Regex(@"\bFile\.OpenWrite\(")));
+
+    [Fact]
     public void Scripts_AreExecutable() => RepositoryFiles.AssertNone(
         "a file that starts with #! is a command: chmod +x it",
         OurTexts.Where(path => RepositoryFiles.Text(path).StartsWith("#!", StringComparison.Ordinal))

@@ -1,3 +1,4 @@
+using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -164,7 +165,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         await seeder.Engine.FlushAsync(Torrent.Key, default);
         var file = Torrent.GetPath(Folder.Make("seeder"), "weights-2.safetensors");
         if (shrinks)
-            using (var open = File.Open(file, FileMode.Open))
+            using (var open = SharedFile.OpenWrite(file))
                 open.SetLength(10);
         else
             File.Delete(file);

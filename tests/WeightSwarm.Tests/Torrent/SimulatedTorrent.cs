@@ -1,3 +1,4 @@
+using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -190,7 +191,7 @@ internal sealed class SimulatedTorrent
     private static FileStream OpenForWriting(string path)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        return File.OpenWrite(path);
+        return SharedFile.OpenWrite(path);
     }
 
     private void Stop(string file, string message)

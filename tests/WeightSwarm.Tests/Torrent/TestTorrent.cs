@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -75,7 +76,7 @@ internal sealed class TestTorrent
     public void Corrupt(string folder, int piece)
     {
         var (path, offset) = Locate(piece);
-        using var file = File.Open(GetPath(folder, path), FileMode.Open, FileAccess.ReadWrite);
+        using var file = SharedFile.OpenWrite(GetPath(folder, path));
         file.Position = offset;
         var value = file.ReadByte();
         file.Position = offset;

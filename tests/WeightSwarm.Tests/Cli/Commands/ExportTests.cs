@@ -160,7 +160,7 @@ public sealed class ExportTests : IDisposable
     [InlineData(Card)]
     public async Task DamagedFile_IsNotExported(string path)
     {
-        using (var file = File.OpenWrite(_folder.Path(path))) file.WriteByte(0);
+        using (var file = SharedFile.OpenWrite(_folder.Path(path))) file.WriteByte(0);
         var result = await ExportAsync("lmstudio", "--files", path);
         Assert.Equal(6, result.Code);
         Assert.Contains("damaged", result.Error, StringComparison.Ordinal);

@@ -54,7 +54,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
 
     private static void WriteFirstByte(string folder, byte value)
     {
-        using var file = File.OpenWrite(Path.Combine(folder, ScrubbedModel.Files[0].Path));
+        using var file = SharedFile.OpenWrite(Path.Combine(folder, ScrubbedModel.Files[0].Path));
         file.WriteByte(value);
     }
 }

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 using static WeightSwarm.Tests.Node.Lifecycle.Recovery.TestDisks;
 
@@ -47,7 +48,7 @@ public sealed class DiskRestoreTests : IDisposable
     public async Task DamagedMetadata_IsTakenFromAnotherDisk(string name, string code)
     {
         var disk = Write(_temp.At("a"), ..);
-        using (var file = File.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
+        using (var file = SharedFile.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
         Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(disk))).Code);
         Assert.Null(ListDisk(verify: false, disk).PresentBytes);
         Assert.Empty(await RestoreAsync(disk, Write(_temp.At("b"), ..1)));

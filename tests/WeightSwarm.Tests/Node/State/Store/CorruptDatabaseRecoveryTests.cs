@@ -3,6 +3,7 @@ using System.Text;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
@@ -285,7 +286,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
     private void DamageTail(bool isTruncated, int bytes)
     {
-        using var file = File.OpenWrite(DatabasePath);
+        using var file = SharedFile.OpenWrite(DatabasePath);
         var left = Math.Max(0, file.Length - bytes);
         var length = file.Length;
         file.SetLength(left);

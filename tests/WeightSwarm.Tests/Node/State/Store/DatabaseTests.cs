@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
@@ -152,7 +153,7 @@ public sealed partial class DatabaseTests : IDisposable
 
     private void Damage(double where)
     {
-        using var file = File.OpenWrite(DatabasePath);
+        using var file = SharedFile.OpenWrite(DatabasePath);
         var page = (long)(file.Length / 4096 * where);
         file.Position = page * 4096;
         var garbage = new byte[3 * 4096];

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
@@ -80,7 +81,7 @@ public sealed class SequenceNumberStoreTests : IDisposable
             store.Peers.SaveAnchors([]);
             store.Sequence.Next(Now + step * 10_000L + 5_000);
             using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
-            using (var log = File.OpenWrite(StoreFiles.GetDatabasePath(crashed) + "-wal"))
+            using (var log = SharedFile.OpenWrite(StoreFiles.GetDatabasePath(crashed) + "-wal"))
                 if (log.Length > synced)
                     log.SetLength(synced + (long)(random.Next() % (ulong)(log.Length - synced)));
             using var after = StoreFiles.Open(crashed);

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Donations;
 
@@ -84,7 +85,7 @@ public sealed class DonationAwayTests : IDisposable
     [Fact]
     public void HugeMarker_IsAwayWithoutBeingRead()
     {
-        using (var file = File.OpenWrite(_disk.At("a", ".weightswarm-donation"))) file.SetLength(1L << 40);
+        using (var file = SharedFile.OpenWrite(_disk.At("a", ".weightswarm-donation"))) file.SetLength(1L << 40);
         AssertAway("is not a marker file");
     }
 

@@ -5,6 +5,7 @@ using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
@@ -57,7 +58,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
-        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
+        await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
         await ReportFindingAsync(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
         await _rig.WaitForStepAsync("core: verified 0");
         _rig.AssertOrder("core: lost 0", "engine: Remove", "engine: Add", "engine: Flush", "core: verified 0");
@@ -76,7 +77,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
         foreach (var name in new[] { "a", "b" })
-            await using (var file = File.OpenWrite(_rig.GetFilePath(name))) file.WriteByte(0x5a);
+            await using (var file = SharedFile.OpenWrite(_rig.GetFilePath(name))) file.WriteByte(0x5a);
         var second = new BadPiece(5, secondFault, "b", "b is not right");
         await _rig.Queue.ReportFindingAsync(new SliceVerificationResult(_rig.Key, 1, [second], IsComplete: false));
 
@@ -122,7 +123,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         await _rig.SeedAsync();
         var source = Path.Combine(_rig.At("seeder"), _rig.Content.Metainfo.Name);
         foreach (var path in new[] { Path.Combine(source, "a"), _rig.GetFilePath("a") })
-            await using (var file = File.OpenWrite(path)) file.WriteByte(0x5a);
+            await using (var file = SharedFile.OpenWrite(path)) file.WriteByte(0x5a);
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
         await _rig.WaitUntilAsync(
             () => _rig.Get<ReplicaTable>().Models[_rig.Content.Entry.ModelId].Bans.MayHaveBans, "a wrong piece");
@@ -140,7 +141,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
-        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
+        await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
         var slow = SliceVerifier.Resume(
             _rig.Get<IStoredModelSource>().List()[0], slice: 0, cursor: null, new UncachedDiskReader(), 0);
         await ReportFindingAsync(slice: 0, slow.VerifyNextPiece().Bad!);
@@ -233,7 +234,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
 
     private async Task CorruptAsync(int piece)
     {
-        await using var file = File.OpenWrite(_rig.GetFilePath("a"));
+        await using var file = SharedFile.OpenWrite(_rig.GetFilePath("a"));
         file.Position = piece * ScrubbedModel.Piece;
         file.WriteByte((byte)~ScrubbedModel.Files[0].Content[file.Position]);
     }
@@ -279,7 +280,7 @@ public sealed class ReplicaSpaceTests : IAsyncDisposable
         await using var rig = new ReplicaRig();
         DonatedFolderStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
         await rig.RecordAsync(1);
-        using (var file = File.OpenWrite(rig.GetFilePath("a"))) file.WriteByte(0);
+        using (var file = SharedFile.OpenWrite(rig.GetFilePath("a"))) file.WriteByte(0);
         await rig.ResumeAsync();
         var before = GetStatus();
         rig.Queue.Start(rig.Content.Entry.ModelId, 0);

@@ -4,6 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
@@ -74,7 +75,8 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task OtherSliceSize_HoldsOnlyCoveredSlices_AndLosesNothing(int piecesPerSlice, string held)
     {
         await _rig.RecordAsync(1);
-        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
+        await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a")))
+            file.Write(new byte[4 * ScrubbedModel.Piece]);
         await _rig.ResumeAsync();
 
         await _rig.SetListingAsync(ModelCatalogueState.Catalogued, Reslice(piecesPerSlice));

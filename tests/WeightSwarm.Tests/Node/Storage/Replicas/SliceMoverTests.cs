@@ -5,6 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
@@ -134,7 +135,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
 
     private static void Corrupt(string root)
     {
-        using var file = File.OpenWrite(Path.Combine(root, "a"));
+        using var file = SharedFile.OpenWrite(Path.Combine(root, "a"));
         file.Write("wrong"u8);
     }
 

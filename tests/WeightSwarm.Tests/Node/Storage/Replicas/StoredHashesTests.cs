@@ -6,6 +6,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Core.Content.Models;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
@@ -123,7 +124,7 @@ public sealed class StoredHashesTests : IAsyncDisposable
         await _rig.HoldAsync(0);
         Assert.True(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
 
-        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.SetLength(4 * 32768 - 1);
+        await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.SetLength(4 * 32768 - 1);
 
         Assert.False(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
     }

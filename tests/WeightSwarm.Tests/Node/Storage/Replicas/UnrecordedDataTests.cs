@@ -6,6 +6,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
@@ -53,7 +54,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     public async Task FilledHoles_ArePunched_ButNotBlocksWithData()
     {
         await _rig.RecordAsync(1);
-        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[SliceBytes]);
+        await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[SliceBytes]);
         var contents = File.ReadAllBytes(_rig.GetFilePath("a"));
         await _rig.ResumeAsync();
         await _rig.TickUntilAsync(

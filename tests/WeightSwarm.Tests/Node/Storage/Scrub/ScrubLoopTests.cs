@@ -292,7 +292,7 @@ public sealed class ScrubLoopTests : IDisposable
 
     private static void FlipBit(string path, long at)
     {
-        using var file = File.Open(path, FileMode.Open);
+        using var file = SharedFile.OpenWrite(path);
         file.Position = at;
         var original = file.ReadByte();
         file.Position = at;

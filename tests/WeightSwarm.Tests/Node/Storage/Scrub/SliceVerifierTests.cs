@@ -1,6 +1,7 @@
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Scrub;
 
@@ -154,7 +155,7 @@ public sealed class SliceVerifierTests : IDisposable
 
     private void Truncate(string file, long bytes)
     {
-        using var stream = File.OpenWrite(_folder.At(file));
+        using var stream = SharedFile.OpenWrite(_folder.At(file));
         stream.SetLength(bytes);
     }
 }
