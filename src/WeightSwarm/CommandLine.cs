@@ -124,7 +124,10 @@ internal sealed class CommandLine
         return root;
     }
 
-    /// <summary>Parses the arguments with only the commands they name, then with all commands on failure.</summary>
+    /// <summary>
+    /// Parses the arguments. For speed, first builds only the commands that they mention; if that fails, parses again
+    /// with the full command tree.
+    /// </summary>
     private ParseResult Parse(string[] args)
     {
         var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);

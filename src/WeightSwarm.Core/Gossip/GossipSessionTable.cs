@@ -22,10 +22,13 @@ internal sealed class GossipSessionTable
 
     public int ClosedCount { get; private set; }
 
-    /// <summary>Number of active overlay links.</summary>
+    /// <summary>Number of streams to current neighbours in the gossip overlay.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <summary>Number of pending or accepted links that this node requested to get its six neighbours.</summary>
+    /// <summary>
+    /// Number of peers that this node has asked to be its gossip neighbours and that have accepted or not yet replied.
+    /// It aims for six.
+    /// </summary>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);

@@ -15,7 +15,10 @@ internal sealed class LocalNodeHealthMonitor(
 {
     private readonly LocalNodeHealthScore _health = new();
 
-    /// <summary>Whether every replica stored before the restart has been found or written off.</summary>
+    /// <summary>
+    /// Whether startup has finished checking the replicas stored before the restart, so that each is either found or
+    /// treated as lost.
+    /// </summary>
     public bool HasRecovered { get; set; }
 
     /// <summary>Whether too few of the monitored peers are responding. Any incoming frame may change this.</summary>
@@ -33,8 +36,8 @@ internal sealed class LocalNodeHealthMonitor(
     public bool IsQuiet(Instant now) => now.MonotonicMs < QuietUntilMs;
 
     /// <summary>
-    /// Whether startup recovery or the quiet period after startup is still running. Until both end, this node does not
-    /// retract its pre-restart announcements of the model slices it stores.
+    /// Whether this node is still looking for its replicas on disk, or is still in the waiting period that follows
+    /// startup. Meanwhile it keeps advertising the model slices that it stored before the restart.
     /// </summary>
     public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
 
@@ -60,8 +63,8 @@ internal sealed class LocalNodeHealthMonitor(
     }
 
     /// <summary>
-    /// Returns when (monotonic) the health score next changes by itself, or now if the liveness timeouts do not reflect
-    /// the current score yet.
+    /// Returns the monotonic time at which this monitor next needs updating, because the passage of time changes the
+    /// health score. Returns now if the peer timeouts have not been adjusted to the current score yet.
     /// </summary>
     public long GetNextDueMs(Instant now) =>
         watch.Health == GetHealth(now) ? _health.GetNextDueMs(now, Timings) : now.MonotonicMs;

@@ -7,7 +7,7 @@ internal enum SystemdNotifyResult
     Sent,
     /// <summary>No service manager requested notifications.</summary>
     Disabled,
-    /// <summary>The socket is gone or full, which is not fatal.</summary>
+    /// <summary>The notification was not sent because systemd's socket is gone or full. This is not fatal.</summary>
     Failed,
 }
 

@@ -9,7 +9,7 @@ internal sealed class MerkleTreeMemoryBudget(long maxBytes)
     private readonly List<RegisteredTorrent> _waiting = [];
     private long _usedBytes;
 
-    /// <summary>The torrents that are waiting, the next one first.</summary>
+    /// <summary>The torrents that are waiting for memory for their Merkle trees, in order of arrival.</summary>
     public RegisteredTorrent[] Waiting
     {
         get
@@ -19,8 +19,8 @@ internal sealed class MerkleTreeMemoryBudget(long maxBytes)
     }
 
     /// <summary>
-    /// Takes memory for one tree, or queues the torrent. A tree larger than the budget is admitted when it is the only
-    /// one.
+    /// Reserves memory for one Merkle tree, or queues the torrent and returns false. A tree larger than the whole
+    /// budget is allowed if no other memory is reserved.
     /// </summary>
     public bool TryTake(RegisteredTorrent torrent, long bytes)
     {

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Tracks the external TCP ports that routers last reported forwarding to this machine: one to the engine, and one to
-/// another port that the engine maps on behalf of another component.
+/// Tracks the external TCP ports that routers last reported forwarding to this machine. One leads to the BitTorrent
+/// engine. The other leads to an additional local port, which the engine maps for another component.
 /// </summary>
 internal sealed class RouterPortMappingTracker
 {
@@ -28,8 +28,9 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Records a request to forward an additional local port. <paramref name="others"/> are its mapping numbers. The
-    /// engine's own port is requested again with it; <paramref name="own"/> are that port's mapping numbers.
+    /// Records that the router was asked to forward an additional local port along with the BitTorrent port.
+    /// <paramref name="others"/> are libtorrent's mapping ids for the additional port, and <paramref name="own"/> those
+    /// for the BitTorrent port.
     /// </summary>
     public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
     {

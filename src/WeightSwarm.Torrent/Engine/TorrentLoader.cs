@@ -30,7 +30,10 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
         torrent.Loaded is not null || HasRoomFor(requester) && torrent.TryLoad(requester);
 
-    /// <summary>Handles a plaintext handshake for a torrent that is not loaded, on the network thread.</summary>
+    /// <summary>
+    /// Tries to load a torrent into memory when a peer asks for it in an unencrypted BitTorrent handshake. Runs on
+    /// libtorrent's network thread.
+    /// </summary>
     public void OnHandshake(string infoHash, IPAddress requester)
     {
         if (!_handshakeRead.IsCompleted || torrents.FindByInfoHash(infoHash) is not { IsWorthLoading: true } torrent

@@ -111,8 +111,8 @@ internal static class RestoreCommand
     }
 
     /// <summary>
-    /// Runs the restore in this process. Delegates it to the daemon instead if that runs as the same user, owns the
-    /// target folder or may have access that the user lacks, and for a test restore.
+    /// Restores a model, either in this process or in the daemon. The daemon does it if it runs as the same user, if it
+    /// owns the target folder, or if the user lacks access to that folder. It also runs every test restore.
     /// </summary>
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
         DaemonConnection daemon, Options options, CliSession session, ProgressDisplay.ProgressCallback report)
@@ -240,7 +240,7 @@ internal static class RestoreCommand
             var hasFolder = result.GetResult(Folder) is { Tokens.Count: > 0 };
             bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
             if (IsGiven(From) && IsGiven(Drill))
-                return "--drill tests the network; to check disks, use `ls --verify --from`";
+                return "--drill cannot be used with --from; to check the models on a disk, use `ls --verify --from`";
             if (IsGiven(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";
             if (!IsGiven(Drill))
                 return IsGiven(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";

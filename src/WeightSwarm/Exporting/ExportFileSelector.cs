@@ -73,7 +73,10 @@ internal static class ExportFileSelector
                 + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
     }
 
-    /// <summary>Completes each split GGUF, because no program can load only some of its shards.</summary>
+    /// <summary>
+    /// Adds the remaining shards of each split GGUF to the selected files, because a program needs all shards to load
+    /// it.
+    /// </summary>
     private static List<LocatedFileInfo> AddOtherShards(LocateReply model, List<LocatedFileInfo> files)
     {
         var all = model.Files.ToDictionary(file => file.Path);

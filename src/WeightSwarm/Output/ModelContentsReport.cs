@@ -7,7 +7,10 @@ internal static class ModelContentsReport
 {
     private const int MaxRows = 20;
 
-    /// <summary>Writes the files in their given order or, if some are left out, the largest first.</summary>
+    /// <summary>
+    /// Writes a table of the model's files in the given order. If the table must be truncated, shows the largest files
+    /// instead.
+    /// </summary>
     public static void WriteFiles(TextOutput text, IReadOnlyList<V1.FileInfo> files)
     {
         var shown = text.GetShownCount(files.Count, MaxRows);
@@ -25,7 +28,10 @@ internal static class ModelContentsReport
             "--wide lists all.");
     }
 
-    /// <summary>Writes the nodes that store the model. On a terminal, uncounted and offline ones come first.</summary>
+    /// <summary>
+    /// Writes a table of the nodes that store the model. On a terminal, nodes whose copies do not count towards the
+    /// replica target come first, then offline nodes.
+    /// </summary>
     public static void WriteHolders(TextOutput text, IReadOnlyList<HolderInfo> holders)
     {
         var shown = text.GetShownCount(holders.Count, MaxRows);

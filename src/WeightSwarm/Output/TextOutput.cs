@@ -30,10 +30,16 @@ internal sealed class TextOutput
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
 
-    /// <summary>Adds sudo, <c>--state</c> etc. to suggested commands, except in tables and unwrapped lines.</summary>
+    /// <summary>
+    /// Rewrites commands suggested in the output so that this user can run them, for example by adding sudo or
+    /// <c>--state</c>. Not applied to tables and unwrapped lines.
+    /// </summary>
     public SuggestedCommandRewriter? Commands { get; init; }
 
-    /// <summary>Whether the output goes to a terminal. Elsewhere, scripts rely on the columns of a table.</summary>
+    /// <summary>
+    /// Whether the output goes to a terminal. If not, tables must keep all their columns, because a script may be
+    /// parsing them.
+    /// </summary>
     public bool IsTerminal => _width != int.MaxValue;
 
     /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>

@@ -8,7 +8,10 @@ namespace WeightSwarm.Cli.Setup;
 /// <summary>Joins or creates a network, unless the node already has one.</summary>
 internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
 {
-    /// <summary>Returns the result of contacting the members; null if no invite was used.</summary>
+    /// <summary>
+    /// Joins or creates a network during setup. Returns the result of contacting the network's members, or null if no
+    /// invite was used.
+    /// </summary>
     /// <exception cref="CliException">The options describe a network other than the current one.</exception>
     public async Task<JoinOutcome?> RunAsync(SetupOptions options, NetworkInfo? current)
     {
@@ -54,7 +57,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         return reply.Join;
     }
 
-    /// <summary>Returns the hosts in a pasted <c>network join</c> command, as <c>invite</c> prints it.</summary>
+    /// <summary>Extracts the <c>--at</c> addresses from a <c>network join</c> command that the user pasted.</summary>
     private static IEnumerable<string> FindAtOptions(string text)
     {
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -17,7 +17,9 @@ internal static class ReachabilityCheck
     // A dial-back to a port that drops packets takes several seconds to fail.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15), _poll = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Waits up to 15 s for a result if there are members that can give one.</summary>
+    /// <summary>
+    /// Checks whether other nodes can connect to this one. If any are online, waits up to 15 s for one to try.
+    /// </summary>
     public static async Task<Reachability> RunAsync(CliSession session, JoinOutcome? join)
     {
         using var daemon = await session.ConnectAsync();

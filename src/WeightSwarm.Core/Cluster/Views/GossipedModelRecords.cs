@@ -17,7 +17,7 @@ internal sealed class GossipedModelRecords
     public SortedDictionary<(int Slice, NodeId Node), ReplicaDeletionIntent> Intents { get; } = [];
     /// <summary>Each node's report on whether the model is still at its download URL.</summary>
     public SortedDictionary<NodeId, UpstreamCheckResult> OriginReports { get; } = [];
-    /// <summary>The cached view; null after a change.</summary>
+    /// <summary>The cached snapshot of the model's replication state; null if a change has made it stale.</summary>
     public ModelReplicationSnapshot? View { get; set; }
     /// <summary>The catalogue shard (bucket) that contains the model, computed on first use.</summary>
     public int? Bucket { get; set; }

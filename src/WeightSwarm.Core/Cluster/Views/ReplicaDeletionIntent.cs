@@ -11,8 +11,9 @@ public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Tick
 }
 
 /// <summary>
-/// Orders the nodes that intend to delete their replica of the same model slice, identically on every node.
-/// <paramref name="IssuedMs"/> is the author's wall clock at the announcement, in Unix milliseconds.
+/// A sort key that puts the nodes that want to delete their replicas of the same model slice in an order that all nodes
+/// agree on. <paramref name="IssuedMs"/> is when the node announced the deletion, in Unix milliseconds by its own
+/// clock. The node id breaks ties.
 /// </summary>
 public readonly record struct ReplicaDeletionTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaDeletionTicket>
 {

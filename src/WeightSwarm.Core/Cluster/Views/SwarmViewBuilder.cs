@@ -103,9 +103,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Returns the current view of the network; null until the charter (network rules) has arrived. Only
-    /// <paramref name="suspects"/> can be offline. <paramref name="absentSinceMs"/> returns when a node went offline
-    /// (monotonic), or null.
+    /// Returns the current view of the network; null until the network rules have arrived. Nodes that are not in
+    /// <paramref name="suspects"/> are assumed to be online. For the others, <paramref name="absentSinceMs"/> returns
+    /// the monotonic time at which the node went offline, or null if it is online.
     /// </summary>
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
     {
@@ -141,7 +141,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal AnnouncedFetchAttempt? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>Marks a node's announced fetch of a model slice as suspect: only proven progress counts.</summary>
+    /// <summary>
+    /// Stops trusting the progress that a node reports while it fetches a model slice. Its progress then counts only if
+    /// it proves that it has the data.
+    /// </summary>
     internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now)
     {
         if (FindModel(claim) is { } parts && FetchAnnouncementTracker.RequireProof(parts, claim, ttlMs, now))
@@ -166,7 +169,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
 
-    /// <summary>The catalogue entries and remaining storage budget of each key allowed to add models.</summary>
+    /// <summary>
+    /// Tracks how much storage each key that may add models has used, and which of its catalogue entries fit in its
+    /// budget.
+    /// </summary>
     public CuratorBudgetChecker Curation => _curation ??=
         CuratorBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
@@ -175,8 +181,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _models.TryGetValue(model, out var parts) ? parts.Entries.Values : [];
 
     /// <summary>
-    /// Finds the entry that adds a model to the catalogue, or failing that the one that withdraws it; null if neither
-    /// exists.
+    /// Finds the catalogue entry that is in effect for a model. If the model is no longer listed, returns the entry
+    /// that withdrew it; null if there is neither.
     /// </summary>
     internal AuthoredCatalogueEntry? FindDecidingEntry(Hash256 model)
     {
@@ -222,7 +228,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    /// <summary>Returns the state of a record's model for modification, and invalidates its view.</summary>
+    /// <summary>
+    /// Returns the records collected about the model that <paramref name="record"/> refers to, so that the caller can
+    /// change them. Discards that model's cached snapshot.
+    /// </summary>
     private GossipedModelRecords GetForUpdate(Record record)
     {
         var model = RecordBodyCodec.GetModel(record);

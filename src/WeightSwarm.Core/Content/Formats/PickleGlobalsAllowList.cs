@@ -31,7 +31,9 @@ internal static class PickleGlobalsAllowList
         "Level", "Backend", "Kwargs", "Samplers",
     ];
 
-    /// <summary>Whether the global is, by its name, a trainer's settings class or a value type used in one.</summary>
+    /// <summary>
+    /// Whether a pickled Python name looks like a training configuration class, or a value type used in one.
+    /// </summary>
     private static bool IsSetting(string module, string name) =>
         module == "datetime" && name is "timedelta" or "datetime"
         || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"

@@ -34,9 +34,14 @@ internal sealed class PickleStackSimulator
     public ImmutableArray<string> SuspiciousImports => [.. _suspicious];
     /// <summary>The reason the pickle cannot be analysed, or null.</summary>
     public string? AnalysisFailure { get; private set; }
-    /// <summary>Whether the pickle imports a name that is printable ASCII or could not be determined.</summary>
+    /// <summary>
+    /// Whether the data contains a plausible Python import, which suggests a real pickle and not raw numbers. An import
+    /// is plausible if its name is printable ASCII, or is a string whose value could not be determined.
+    /// </summary>
     public bool HasImport { get; private set; }
-    /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
+    /// <summary>
+    /// Size in bytes of the tensor data that follows the pickles in a legacy PyTorch file; 0 if none.
+    /// </summary>
     public long StorageBytes => _storages.Bytes;
 
     /// <summary>Whether the next bytes are raw array data embedded by the joblib library, not opcodes.</summary>
@@ -82,7 +87,7 @@ internal sealed class PickleStackSimulator
     public void Get(uint index) =>
         Push(_memo.GetValueOrDefault(index) ?? (_memo.Count >= MaxMemo ? _unknownText : null));
 
-    /// <summary>Applies an opcode for which only the stack effect matters.</summary>
+    /// <summary>Simulates a pickle opcode's pushes and pops without tracking the values involved.</summary>
     public void Step(byte opcode)
     {
         switch (opcode)

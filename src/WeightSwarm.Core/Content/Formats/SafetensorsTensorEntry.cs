@@ -73,7 +73,10 @@ internal sealed class TensorRangeValidator
         End = Math.Max(End, tensor.End);
     }
 
-    /// <summary>Checks that names are unique and the data is covered exactly once. Returns an error or null.</summary>
+    /// <summary>
+    /// Checks that tensor names are unique, and that the tensors' byte ranges have no gaps or overlaps. Returns an
+    /// error or null.
+    /// </summary>
     public string? Validate(out long at)
     {
         at = 0;

@@ -1,6 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The dates that a catalogue entry keeps when it is re-signed. Times are Unix milliseconds.</summary>
+/// <summary>
+/// When a catalogue entry was added and last changed, in Unix milliseconds. Signing the entry again does not alter
+/// these dates.
+/// </summary>
 /// <param name="AddedMs">When the model was first catalogued.</param>
 /// <param name="AddedSeq">The entry's position in its curator's budget; lower values come first.</param>
 /// <param name="ChangedMs">When the entry's current content was first signed.</param>

@@ -8,8 +8,9 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
-    /// Whether the network's founder re-signed this withdrawal of a model for a removed curator (a key allowed to add
-    /// models). Unlike the founder's own withdrawals, it does not override other curators' entries.
+    /// Whether this entry is a model withdrawal that the network's founder re-signed when its author lost the right to
+    /// edit the catalogue. The founder's own withdrawals override other authors' entries for the model; this one does
+    /// not.
     /// </summary>
     public bool IsInherited { get; init; }
 }

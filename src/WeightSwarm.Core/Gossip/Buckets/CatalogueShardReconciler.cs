@@ -20,14 +20,17 @@ internal sealed class CatalogueShardReconciler(
 
     private long _lastRequestMs = long.MinValue;
 
-    /// <summary>Monotonic time at which the per-shard record indexes can be dropped, unless used before then.</summary>
+    /// <summary>
+    /// Monotonic time at which the indexes built for reconciling single catalogue shards can be freed. Each use
+    /// postpones it.
+    /// </summary>
     public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
 
     private TimingProfile Timings => records.Timings;
 
     /// <summary>
-    /// Drops the per-shard record indexes once they are unused. An unsharded node keeps them only while peers ask to
-    /// reconcile single shards.
+    /// Frees the indexes built for reconciling single catalogue shards once they are unused. A node that follows the
+    /// whole catalogue needs them only to answer peers that follow a part of it.
     /// </summary>
     public void ForgetScopes(Instant now)
     {

@@ -32,8 +32,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     public ImmutableArray<IPAddress> LanAddresses { get; private set; } = [];
 
     /// <summary>
-    /// The private address last reported by a peer that was dialled at a public one; null if none. A peer behind a
-    /// userland proxy, as in some container setups, reports the proxy's address to every node.
+    /// The address of a proxy in front of a peer, as in some container setups; null if none was detected. It is
+    /// detected when a peer dialled at a public address reports that this node connected from a private one.
     /// </summary>
     public IPAddress? ProxyAddress { get; private set; }
 
@@ -68,7 +68,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
         (_portSinceMs, IPv4) = (now.MonotonicMs, IPv4 with { Reached = false, Unreached = false });
 
     /// <summary>
-    /// Handles a handshake. An incoming stream shows that this node is reachable, and triggers a dial-back.
+    /// Handles a completed handshake. If the peer opened the connection, records that this node is reachable, and
+    /// requests a connection back to test whether the peer is too.
     /// </summary>
     public void OnHandshakeCompleted(Session session, V1.Hello hello)
     {
@@ -102,8 +103,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     }
 
     /// <summary>
-    /// Whether an address is private while this node has a public one. Dial-back results from such a LAN peer do not
-    /// show whether the node is reachable from the internet.
+    /// Whether a peer's address is private while this node has a public one. A test connection from such a LAN peer
+    /// does not show whether this node is reachable from the internet.
     /// </summary>
     private bool IsOnLan(IPAddress address) =>
         GetForFamily(address).ObservedAddress is { } seen && IpAddressPrefix.IsPublic(seen)

@@ -14,7 +14,10 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 internal sealed class AntiEntropy(
     GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>Ids of the two record sets to reconcile: all records, and those outside catalogue shards.</summary>
+    /// <summary>
+    /// Ids that tell a peer which records to reconcile. <c>AllScope</c> is all records. <c>GlobalScope</c> is the
+    /// network-wide records, which belong to no catalogue shard.
+    /// </summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;
@@ -48,8 +51,8 @@ internal sealed class AntiEntropy(
     }
 
     /// <summary>
-    /// Reconciles with a peer, but waits while this node is catching up from another peer, to avoid receiving the same
-    /// records twice. The wait is limited, so no peer can delay the others for long.
+    /// Reconciles records with a peer, or postpones that while another peer is sending this node the records it missed.
+    /// This avoids receiving them twice. The delay is limited, so no peer can hold up the others for long.
     /// </summary>
     public void ReconcileInTurn(Session session, Instant now)
     {
@@ -58,7 +61,10 @@ internal sealed class AntiEntropy(
         else Reconcile(session, now);
     }
 
-    /// <summary>Reconciles with every neighbour, even while catching up.</summary>
+    /// <summary>
+    /// Reconciles records with every neighbour now, even if one of them is already sending the records that this node
+    /// missed.
+    /// </summary>
     public void ReconcileWithAll(Instant now)
     {
         foreach (var session in sessions.All)
@@ -66,11 +72,17 @@ internal sealed class AntiEntropy(
                 Reconcile(session, now);
     }
 
-    /// <summary>Notes that a peer delivered an old record, which means that this node is catching up from it.</summary>
+    /// <summary>
+    /// Notes that a peer is sending older records that this node missed, so that reconciliation with other peers waits
+    /// for it to finish.
+    /// </summary>
     public void OnOldRecord(Session session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
-    /// <summary>Handles a reconciliation message for the records that this node reconciles with every peer.</summary>
+    /// <summary>
+    /// Handles a peer's set reconciliation message about <see cref="MainScope"/>: all records or, if this node follows
+    /// only some catalogue shards, the network-wide records.
+    /// </summary>
     public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.ReconcileState;

@@ -47,7 +47,7 @@ internal sealed class ReconciliationExchange(
         return null;
     }
 
-    /// <summary>Sends the empty answer that ends a session.</summary>
+    /// <summary>Ends a set reconciliation with a peer by sending a reply with no ranges to compare.</summary>
     public void End(Session session, V1.Reconcile message) => outbox.Send(session.Id, new V1.Frame
     {
         Reconcile = new V1.Reconcile { Session = message.Session, Answer = true, Scope = message.Scope },

@@ -4,7 +4,10 @@ using Body = WeightSwarm.V1.Range.BodyOneofCase;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>A validated range: its bounds are ordered and its body has a valid length.</summary>
+/// <summary>
+/// A range of record keys from a peer's set reconciliation message. Its bounds are known to be in order, and its
+/// fingerprint or id list to have a valid length.
+/// </summary>
 internal readonly record struct ReceivedReconcileRange(
     int Position, ReconcileRangeBound Lower, ReconcileRangeBound Upper, V1.Range Wire);
 

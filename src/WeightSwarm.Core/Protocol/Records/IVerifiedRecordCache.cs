@@ -7,7 +7,10 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public interface IVerifiedRecordCache
 {
-    /// <summary>Finds the record already verified for this exact memory; null if there is none.</summary>
+    /// <summary>
+    /// Finds the verified record that was parsed from this same region of memory; null if there is none. Equal bytes at
+    /// another location do not match.
+    /// </summary>
     Record? Find(ReadOnlyMemory<byte> bytes);
 
     /// <summary>Caches a verified record.</summary>

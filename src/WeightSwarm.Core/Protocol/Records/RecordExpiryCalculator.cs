@@ -4,9 +4,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Computes when records expire. A record lives until its own lease ends, and for as long as a lease renewal from the
-/// same author lists it. This depends only on the current set: a record that a newer renewal omits reverts to its own
-/// lease. Times are in milliseconds, and expiry times are on the monotonic clock.
+/// Computes when gossiped records expire. Each has a time to live, which its author can extend by listing the record in
+/// a renewal record. Only the current renewals count: if a newer one omits the record, its original expiry applies
+/// again. Times are in milliseconds, and expiry times are on the monotonic clock.
 /// </summary>
 internal sealed class RecordExpiryCalculator(RecordTable table)
 {
@@ -29,8 +29,9 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
     public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
-    /// Updates the expiry times of the records listed by a new renewal or by the one that it replaces.
-    /// <paramref name="renewal"/> is null after a removal, and <paramref name="old"/> if there was no earlier one.
+    /// Recomputes expiry times when a renewal (a record that extends the life of those it lists) is added, replaced or
+    /// removed. <paramref name="renewal"/> is the new one, or null after a removal. <paramref name="old"/> is the
+    /// previous one, or null if there was none.
     /// </summary>
     public void Update(Record? renewal, Record? old, long clockSkewMs, Instant now)
     {
@@ -49,7 +50,10 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
         (record, endsMs) =>
             Math.Max(Math.Min(endsMs, ComputeOwnExpiryMs(record, clockSkewMs, now)), GetRenewedUntilMs(record)));
 
-    /// <summary>Returns the latest expiry among a record's renewals; <see cref="long.MinValue"/> for none.</summary>
+    /// <summary>
+    /// Returns the monotonic time until which a record's author has extended its life; <see cref="long.MinValue"/> if
+    /// no renewal lists the record.
+    /// </summary>
     private long GetRenewedUntilMs(Record record)
     {
         var untilMs = long.MinValue;
@@ -62,8 +66,8 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
     }
 
     /// <summary>
-    /// Returns the monotonic time at which a record's own lease ends. It is at most one lease length from now, because
-    /// the author's or this node's wall clock may be wrong.
+    /// Returns the monotonic time at which a record expires unless it is renewed. The remaining time is capped at the
+    /// record's full time to live, because the author's or this node's wall clock may be wrong.
     /// </summary>
     private static long ComputeOwnExpiryMs(Record record, long clockSkewMs, Instant now) => now.MonotonicMs +
         Math.Min(record.IssuedMs + record.TtlMs - now.UnixMs, record.TtlMs) + clockSkewMs;

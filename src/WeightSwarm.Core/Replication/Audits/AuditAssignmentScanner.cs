@@ -8,16 +8,22 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Finds the replicas that this node must audit. Scans all replicas when an audit window opens, and otherwise only
-/// those whose model has changed. New replicas, and those on a node that has restarted, are scheduled promptly.
+/// Finds the replicas on peers that this node must audit. Scans all replicas at the start of each time slot for routine
+/// audits, and in between only those whose model has changed. New replicas, and those on a node that has restarted, are
+/// scheduled promptly.
 /// </summary>
 internal sealed class AuditAssignmentScanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
-    /// <summary>Merkle leaves to request from a node after it restarts; a regular audit requests one.</summary>
+    /// <summary>
+    /// Number of data blocks to check when auditing a node that has restarted; a routine audit checks one.
+    /// </summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>Audit periods that must pass between two audits triggered by a node's restart.</summary>
+    /// <summary>
+    /// Minimum time between two extra audits of a replica that are triggered by its node restarting, as a multiple of
+    /// the routine audit interval.
+    /// </summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -31,13 +37,19 @@ internal sealed class AuditAssignmentScanner(
     private long _version = -1;
     private long? _window;
 
-    /// <summary>A model at the last scan, and those of its holders whose node record was not known then.</summary>
+    /// <summary>
+    /// A model's state at the last scan. <c>Unknown</c> lists the nodes that stored it but whose membership records had
+    /// not arrived yet.
+    /// </summary>
     private readonly record struct ScannedModel(ModelReplicationSnapshot View, ImmutableArray<NodeId> Unknown);
 
-    /// <summary>Monotonic time at which the next audit window opens.</summary>
+    /// <summary>Monotonic time at which the next network-wide time slot for routine audits starts.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    /// <summary>Whether the audit window has changed since the last scan, including by a wall clock jump.</summary>
+    /// <summary>
+    /// Whether all replicas must be scanned again, because the wall clock has advanced or jumped to another time slot
+    /// for routine audits.
+    /// </summary>
     public bool IsWindowDue(TimingProfile timings, Instant now) =>
         AuditTimeWindows.GetWindow(now.UnixMs, timings) != _window;
 
@@ -50,7 +62,10 @@ internal sealed class AuditAssignmentScanner(
         return Schedule.GetAuditors(copy, epoch);
     }
 
-    /// <summary>The schedule for the last scanned view. Created lazily, because most scans find nothing new.</summary>
+    /// <summary>
+    /// Determines which nodes audit each replica, given the network's state at the last scan. Created lazily, because
+    /// most scans find nothing new.
+    /// </summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
     /// <summary>Queues the audits that have become necessary. Takes constant time if nothing has changed.</summary>
@@ -117,7 +132,10 @@ internal sealed class AuditAssignmentScanner(
                 ChallengeLeafSelector.MaxLeaves));
     }
 
-    /// <summary>Handles restarts, and returns the nodes that have restarted or come back online.</summary>
+    /// <summary>
+    /// Schedules extra audits of the nodes that have restarted since the last scan. Returns the nodes that have
+    /// restarted or come back online.
+    /// </summary>
     private List<NodeId> ScanMembers(SwarmView view, Instant now)
     {
         List<NodeId> returned = [];
@@ -135,8 +153,8 @@ internal sealed class AuditAssignmentScanner(
     }
 
     /// <summary>
-    /// Audits a restarted node's replicas early and with more Merkle leaves, to detect data lost in a crash. Applies
-    /// only to replicas for which this node is the first auditor.
+    /// Audits a restarted node's replicas early and samples more blocks than usual, to detect data lost in a crash.
+    /// Skips replicas for which this node is not the primary auditor.
     /// </summary>
     private void OnHolderRestarted(SwarmView view, NodeId id, Instant now)
     {
@@ -159,8 +177,8 @@ internal sealed class AuditAssignmentScanner(
     }
 
     /// <summary>
-    /// Schedules new audits of failed replicas: one Merkle leaf after one audit period, then with exponential backoff,
-    /// to limit the effort spent on dishonest nodes.
+    /// Schedules a one-block audit of each replica that failed an audit. The delay starts at the routine audit interval
+    /// and doubles with each failure, to limit the effort spent on dishonest nodes.
     /// </summary>
     private void ScheduleRetries(Instant now, TimingProfile timings)
     {
@@ -174,8 +192,8 @@ internal sealed class AuditAssignmentScanner(
     }
 
     /// <summary>
-    /// Schedules a one-leaf audit of a failed replica. Only if it passes does the longer series of challenges follow
-    /// that can clear the failure.
+    /// Schedules a cheap, one-block audit of a replica that failed earlier. If it passes, a longer series of challenges
+    /// follows, which the replica must pass to count again.
     /// </summary>
     private void AddRetry(ReplicaKey copy, long dueMs) => queue.Add(new ScheduledAudit(
         copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / ChallengeLeafSelector.MaxLeaves));

@@ -39,8 +39,9 @@ internal sealed class CacheEvictionManager(
     private bool IsRoundRunning => _challenges.Count > 0 || Cache.Erasing.Count > 0;
 
     /// <summary>
-    /// Promotes the cached slices that the network needs to replicas, if <paramref name="knowsNetwork"/> is set, and
-    /// reports the evictable space to the planner. Call it before every planner pass.
+    /// Turns cached slices into regular replicas if the network has too few of them; this is skipped unless
+    /// <paramref name="knowsNetwork"/> is set. Then tells the replication planner how much cache space can be freed.
+    /// Call it before every planner pass.
     /// </summary>
     public void Review(SwarmView view, bool knowsNetwork, Instant now)
     {
@@ -71,7 +72,10 @@ internal sealed class CacheEvictionManager(
         return new CacheSpaceBreakdown(spare, busy, kept);
     }
 
-    /// <summary>Ends a failed fetch, or queues a retry if cache eviction may free the space that it lacked.</summary>
+    /// <summary>
+    /// Handles a failed fetch of a model slice. If it ran out of space that cache eviction may free, queues it for a
+    /// retry. Otherwise reports the failure.
+    /// </summary>
     public void OnFetchFailed(Hash256 model, int slice, SwarmView? view, TimingProfile timings, Instant now)
     {
         var (space, bytes) = (replication.Space, GetBytes(view, model, slice));
@@ -102,7 +106,10 @@ internal sealed class CacheEvictionManager(
             Challenge(slice, view.Policy.Timings);
     }
 
-    /// <summary>Evicts a slice once another node proves that it stores it. Ignores unrelated challenges.</summary>
+    /// <summary>
+    /// Evicts a cached slice once a peer has proved that it stores a copy. Ignores the results of challenges that this
+    /// class did not send.
+    /// </summary>
     public void OnProofReceived(CoreInput.PossessionChallengeEnded proof, SwarmView? view, Instant now)
     {
         var key = (proof.Model, proof.Slice);
@@ -165,7 +172,10 @@ internal sealed class CacheEvictionManager(
         return TakeBytes(here.Where(slice => !IsBeingRead(slice)), demand.Bytes);
     }
 
-    /// <summary>Restarts the waiting fetches that fit, and returns the slices to evict for the others.</summary>
+    /// <summary>
+    /// Restarts the fetches that were waiting for disk space and now have enough. Returns the cached slices to evict to
+    /// make space for the rest.
+    /// </summary>
     private List<CachedSlice> ChooseForFetches(List<CachedSlice> spare, TimingProfile timings, Instant now)
     {
         var (free, spareBytes) = (replication.Space.AvailableBytes, spare.Sum(slice => slice.Bytes));

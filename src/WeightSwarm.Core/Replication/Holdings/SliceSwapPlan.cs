@@ -17,19 +17,24 @@ internal sealed record ReleasableSlice(Hash256 Model, int Slice, long Bytes, int
 internal sealed record SliceSwapPlan(
     ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<ReleasableSlice> Releases)
 {
-    /// <summary>Maximum number of slices to fetch in one swap, and also of replicas to delete.</summary>
+    /// <summary>
+    /// Maximum number of slices that one plan may fetch. The same limit applies to the replicas that it deletes to make
+    /// space for them.
+    /// </summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
 
     /// <summary>
-    /// Returns how many replicas must remain when one is deleted for another model: half the target, rounded up, and at
-    /// least three. Uses the network's default target if higher, since a stolen curator key could lower the model's.
+    /// Returns how many replicas of a slice must remain when one is deleted to make space for another model: half the
+    /// replica target, rounded up, and at least three. Uses the network's default target if that is higher than the
+    /// model's, because an attacker with a stolen catalogue signing key could lower the model's.
     /// </summary>
     public static int GetFloor(ModelReplicationSnapshot model, Policy policy) =>
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
-    /// Lists local slices with at least <see cref="GetFloor"/> replicas elsewhere, best-replicated first. Ties go to
-    /// the model with the fewest local bytes, last slice first, so that few complete copies are broken up.
+    /// Lists the local slices that could be deleted because other nodes have at least <see cref="GetFloor"/> replicas.
+    /// Those with the most replicas come first. Ties are ordered by the model's local size, smallest first, then by
+    /// descending slice number, so that few complete models are broken up.
     /// </summary>
     public static List<ReleasableSlice> ListSpare(
         SwarmView view, ReplicationState replication, DeletionSafetyFactsReader reader)

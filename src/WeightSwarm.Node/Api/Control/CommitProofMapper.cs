@@ -16,16 +16,16 @@ internal static class CommitProofMapper
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
     /// <summary>
-    /// Maps a commit proof that the client explicitly requested. <paramref name="getPath"/> returns the path of a
-    /// complete local file; pass null unless the Git objects are wanted too. Throws <see cref="ControlException"/> if
-    /// the proof is missing or invalid.
+    /// Builds the reply to a request for proof that a model's files match their Git commit. Throws
+    /// <see cref="ControlException"/> if the proof is missing or invalid. To include the Git objects, pass
+    /// <paramref name="getPath"/>, which returns the path of a complete local file; otherwise pass null.
     /// </summary>
     public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
         if (found.IsRejected)
             throw new ControlException(
                 CommandExitCode.VerificationFailed, "proof-refused",
-                $"{entry.Model} could not be proven to be the original: {found.Problem}. The model itself is " +
+                $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. The model itself is " +
                 "unchanged since it was catalogued");
         if (found.Problem.Length > 0)
             throw new ControlException(
@@ -33,15 +33,18 @@ internal static class CommitProofMapper
         if (found.Proof is not { } proof)
             throw new ControlException(
                 CommandExitCode.NotFound, "no-proof",
-                $"no proof of {entry.Model}@{entry.Revision} was stored when it was added: its files match the " +
-                "catalogue, but there is no record of where they came from");
+                $"{entry.Model}@{entry.Revision} was added without proof that it matches a Git commit: its files " +
+                "match the catalogue, but there is no record of where they came from");
         var info = Map(found);
         if (getPath is not null)
             info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);
         return info;
     }
 
-    /// <summary>Maps a commit proof that accompanies another result; a failed check is reported, not thrown.</summary>
+    /// <summary>
+    /// Summarises the proof that a model's files match their Git commit, for use in a larger reply. A failed check is
+    /// described in the result instead of being thrown.
+    /// </summary>
     public static ProofInfo Map(CommitProofResult found)
     {
         if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };

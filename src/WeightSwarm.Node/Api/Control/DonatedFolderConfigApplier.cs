@@ -28,7 +28,10 @@ internal sealed partial class DonatedFolderConfigApplier(
     public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
-    /// <summary>Returns the size last donated at a path by a CLI command (0 if withdrawn); null if none.</summary>
+    /// <summary>
+    /// Returns the size in bytes that a CLI command last set for a donated folder: 0 if it took the folder back, null
+    /// if there was no such command.
+    /// </summary>
     public long? GetCommandOverride(string path)
     {
         var commanded = GetCommandedSize(path);
@@ -134,7 +137,10 @@ internal sealed partial class DonatedFolderConfigApplier(
         }
     }
 
-    /// <summary>Stores the applied configured size, so that a later change by a CLI command can be detected.</summary>
+    /// <summary>
+    /// Saves the size that the configuration set for a donated folder, so that a later change by a CLI command can be
+    /// detected.
+    /// </summary>
     private void Record(string path, long bytes, bool isVariable)
     {
         if (ledger.Find(path) is { } made)

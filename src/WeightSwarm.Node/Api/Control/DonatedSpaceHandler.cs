@@ -82,8 +82,9 @@ internal sealed class DonatedSpaceHandler(
     });
 
     /// <summary>
-    /// Changes a donation on the loop that manages local replicas. That loop must see earlier withdrawals first, and
-    /// must not use a folder's database records while they are being moved or deleted.
+    /// Changes a donated folder's size. Runs on the loop that manages local replicas, so that the loop does not use the
+    /// folder's database rows while they are moved or deleted. The loop first processes the owner's earlier requests to
+    /// take space back.
     /// </summary>
     private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replica.InvokeAsync(
         async stopping =>

@@ -2,10 +2,12 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Validates <c>plan --what-if</c> questions for programs that reference only this assembly.</summary>
+/// <summary>
+/// Validates the argument of <c>plan --what-if</c>, so that callers need no reference to the assembly that parses it.
+/// </summary>
 public static class WhatIfArgumentValidator
 {
-    /// <summary>Human-readable list of the supported forms.</summary>
+    /// <summary>The syntax of each scenario that <c>plan --what-if</c> accepts, as text for users.</summary>
     public const string Forms = WhatIfScenario.Forms;
 
     /// <summary>Whether the text is a valid argument for <c>plan --what-if</c>.</summary>

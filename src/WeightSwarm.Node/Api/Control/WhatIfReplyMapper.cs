@@ -42,7 +42,7 @@ internal static class WhatIfReplyMapper
                 var node = NodeIdPrefixResolver.Find(
                     ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, "node", "peers");
                 return (WhatIfReport.ForLeaving(view, node, now),
-                    $"node {node.ShortId}… leaves permanently without handing anything over");
+                    $"node {node.ShortId}… leaves permanently without first copying its data to other nodes");
         }
     }
 

@@ -97,9 +97,9 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Builds the entry with which the network's founder replaces that of a removed curator (a key allowed to add
-    /// models). Returns null if the founder already has its own entry for the model. Also returns null if the entry is
-    /// a withdrawal and another curator still lists the model.
+    /// Builds a catalogue entry for the network's founder to sign, replacing one whose author is losing the right to
+    /// add models. Returns null if the founder already has its own entry for the model, or if the entry withdraws a
+    /// model that another author still lists.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {

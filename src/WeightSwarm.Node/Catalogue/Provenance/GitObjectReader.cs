@@ -34,7 +34,7 @@ internal sealed class GitObjectReader : IDisposable
             if (ReadLine(output).Split(' ') is not [_, var found, var length]) return null;
             var bytes = long.Parse(length, NumberStyles.None, CultureInfo.InvariantCulture);
             if ((_remainingBytes -= bytes) < 0)
-                throw new GitException("the commit's folder listings are too large for a proof") { IsFinal = true };
+                throw new GitException("the Git commit's folder listings are too large to verify") { IsFinal = true };
             var content = new byte[bytes];
             output.ReadExactly(content);
             _ = output.ReadByte();

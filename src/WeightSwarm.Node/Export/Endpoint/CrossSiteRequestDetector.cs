@@ -20,9 +20,9 @@ internal static class CrossSiteRequestDetector
     }
 
     /// <summary>
-    /// Whether a browser sent the request without identifying its initiator. Over plain HTTP, browsers send
-    /// Sec-Fetch-Site only to loopback, and a page can suppress the Referer. Other sites cannot send the cookie of a
-    /// remote dashboard session.
+    /// Whether a browser request cannot be ruled out as cross-site, because it has neither Sec-Fetch-Site nor a
+    /// dashboard session cookie (which other sites cannot send). Over plain HTTP, browsers send that header only to
+    /// loopback. The Referer is no substitute, because a page can suppress it.
     /// </summary>
     public static bool HasUnknownSource(HttpRequest request) =>
         IsBrowser(request) && !request.Headers.ContainsKey(FetchSite)

@@ -140,7 +140,10 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndArray();
     }
 
-    /// <summary>Writes the manifest from which llama.cpp and ramalama read the files of a quantisation.</summary>
+    /// <summary>
+    /// Writes the JSON manifest that tells llama.cpp and ramalama which GGUF files to download for one quantisation of
+    /// a model.
+    /// </summary>
     public static void WriteGgufFiles(Utf8JsonWriter json, ServedModelFile weights, ServedModelFile? projector)
     {
         json.WriteStartObject();

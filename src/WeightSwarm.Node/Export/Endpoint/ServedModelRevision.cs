@@ -27,8 +27,8 @@ internal sealed class ServedModelRevision
     public bool IsPartial { get; }
 
     /// <summary>
-    /// Whether the revision has GGUF files but no commit, as when adopted from LM Studio, so that a hub may have other
-    /// quantisations under its name.
+    /// Whether Hugging Face may have quantisations of this model that this revision lacks. True for GGUF files with no
+    /// known Git commit, such as those imported from LM Studio.
     /// </summary>
     public bool MayLackQuantisations { get; }
 
@@ -49,7 +49,10 @@ internal sealed class ServedModelRevision
     /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) => Files.GetValueOrDefault(path) ?? throw CreateNotFoundError(path);
 
-    /// <summary>Creates the error for a path that is neither a catalogued file nor a folder with one.</summary>
+    /// <summary>
+    /// Creates the error for a requested path that this revision lacks. The error says whether the file does not exist,
+    /// or may exist upstream but was not preserved.
+    /// </summary>
     public ModelEndpointException CreateNotFoundError(string path) => MayOmit(path)
         ? ModelEndpointException.FileNotPreserved(
             Revision, path, _listing?.GetState(path) == CommitPathPresence.Present)

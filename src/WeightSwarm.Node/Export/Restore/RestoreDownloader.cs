@@ -6,8 +6,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Connects the torrent with the given key in the restore's engine to its current holders. Returns whether so few
-/// online nodes store some wanted slice that the model's original URL should be used too.
+/// Connects a restore's torrent, identified by <paramref name="key"/>, to the nodes that store the model. Returns true
+/// if the model's original URL should be used too, because too few online nodes have a wanted slice.
 /// </summary>
 internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 
@@ -30,12 +30,17 @@ internal sealed class RestoreDownloader(
 
     private enum DownloadAttemptOutcome { Done, Stalled, LiftBans }
 
-    /// <summary>Connects this download to the URL that the model came from; null if that must not be used.</summary>
+    /// <summary>
+    /// Adds the model's original download URL as a web seed; null if this restore must not use that URL.
+    /// </summary>
     public WebSeedAttacher? Origin { get; set; }
 
     public bool IsPrivate { get; set; }
 
-    /// <summary>Selects the pieces to download and streams them to the CLI; null keeps them in staging.</summary>
+    /// <summary>
+    /// Chooses the pieces to download and streams them to the CLI process. If null, the pieces stay in the staging
+    /// folder instead.
+    /// </summary>
     public RestoreBuffer? Buffer { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>

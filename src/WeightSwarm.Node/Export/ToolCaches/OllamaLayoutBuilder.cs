@@ -10,7 +10,9 @@ public static class OllamaLayoutBuilder
     // Hugging Face serves these files in a repository's root as the layers of the same names.
     private static readonly string[] _hubLayers = ["template", "system", "params"];
 
-    /// <summary>A layer whose content is a file of the model or, if <c>File</c> is null, the text.</summary>
+    /// <summary>
+    /// A layer of an Ollama manifest. Its content is <c>File</c>, or <c>Text</c> if there is no file.
+    /// </summary>
     private sealed record Layer(string Kind, LocatedFileInfo? File, string Text = "")
     {
         public string Sha256 { get; } = File?.Sha256 ?? Hash256.Compute(Encoding.UTF8.GetBytes(Text)).ToString();

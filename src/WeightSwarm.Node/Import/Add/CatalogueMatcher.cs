@@ -33,9 +33,9 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         cancellation);
 
     /// <summary>
-    /// Removes candidate entries that hold a different subset of the same commit's files. Such an entry lacks one of
-    /// the folder's files, and the files that both have match in size. The folder is then not a damaged copy, so it may
-    /// be added as a separate entry.
+    /// Drops the candidate catalogue entries that merely contain a different selection of files from the same Git
+    /// commit. That is assumed if the folder has a file that the entry lacks, and all files in common match in size.
+    /// The folder is then not a damaged copy, so it may be added separately.
     /// </summary>
     public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -75,8 +75,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     }
 
     /// <summary>
-    /// Adds skipped files back to the scan result if a catalogued model includes them, matching by path and size.
-    /// Returns null if no model includes any.
+    /// Adds back files that the folder scan skipped, if the folder then matches a catalogued model by paths and sizes.
+    /// Returns null if there is no such model.
     /// </summary>
     public async Task<FolderScanResult?> IncludeSpareFilesAsync(
         ModelName name, FolderScanResult scan, CancellationToken cancellation)

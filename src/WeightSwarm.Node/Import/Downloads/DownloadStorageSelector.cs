@@ -9,7 +9,10 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>Chooses the donated folder that a model is downloaded to.</summary>
 internal sealed class DownloadStorageSelector(DonationLedger ledger, IdenticalFileFinder identical)
 {
-    /// <summary>Chooses a job's donated folder, preferring the one it last used (<paramref name="earlier"/>).</summary>
+    /// <summary>
+    /// Chooses the donated folder for a download job, preferring the one that the job used before
+    /// (<paramref name="earlier"/>).
+    /// </summary>
     /// <exception cref="ControlException">No donation has enough free space.</exception>
     public Donation Choose(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
     {
@@ -39,7 +42,10 @@ internal sealed class DownloadStorageSelector(DonationLedger ledger, IdenticalFi
     private long GetRoom(DonatedFolderStatus status) =>
         status.AvailableBytes + ledger.Cache.GetBytes(status.Donation.Id);
 
-    /// <summary>Returns the total size of the given files already in the donated folder for other models.</summary>
+    /// <summary>
+    /// Returns how many bytes of <paramref name="files"/> the donated folder already has, as identical files of other
+    /// models.
+    /// </summary>
     private long CountHeldBytes(IReadOnlyList<HuggingFaceFile> files, Donation donation)
     {
         var held = identical.GetHeldFiles(donation.Id);

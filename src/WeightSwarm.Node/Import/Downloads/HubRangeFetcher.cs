@@ -7,8 +7,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches byte ranges of a model's files from a hub. Retries for as long as the hub is busy or failing, and reports
-/// the wait as the job's progress. Thread-safe.
+/// Downloads byte ranges of a model's files from Hugging Face or a mirror. Retries for as long as the server is busy or
+/// failing, and shows the wait in the download job's progress. Thread-safe.
 /// </summary>
 internal sealed class HubRangeFetcher(
     HuggingFaceModelReference target, WebSeedFileUrls files, WebSeedThrottle server,
@@ -18,8 +18,8 @@ internal sealed class HubRangeFetcher(
     private const int MaxRejections = 4;
 
     /// <summary>
-    /// Passes a range's bytes and their file offsets to <paramref name="write"/>, in order and each once. Returns false
-    /// if the hub sends only whole files and the bytes that remain are not the whole file.
+    /// Downloads a byte range, and passes each chunk with its file offset to <paramref name="write"/>, in order and
+    /// once. Returns false if part of a file is needed but the server ignores range requests.
     /// </summary>
     /// <exception cref="ControlException">The hub permanently rejects the file.</exception>
     public async Task<bool> FetchAsync(
@@ -55,8 +55,8 @@ internal sealed class HubRangeFetcher(
     }
 
     /// <summary>
-    /// Passes a whole file to <paramref name="write"/>, for a hub that ignores ranges. After a lost connection it
-    /// starts again at offset 0.
+    /// Downloads a whole file from a server that ignores range requests, and passes it to <paramref name="write"/>.
+    /// After a lost connection it starts again at offset 0.
     /// </summary>
     /// <exception cref="ControlException">The hub permanently rejects the file.</exception>
     public async Task FetchWholeAsync(
@@ -78,7 +78,9 @@ internal sealed class HubRangeFetcher(
     private void RecordFailure(WebSeedError error) =>
         server.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
 
-    /// <summary>Waits out the backoff that follows a busy or failed response, to this job or another.</summary>
+    /// <summary>
+    /// Waits until the server may be retried after a busy or failed response. All download jobs share this backoff.
+    /// </summary>
     private async Task WaitForBackoffAsync(CancellationToken cancellation)
     {
         while (server.Health.GetRemainingBackoffMs(clock.Now.MonotonicMs) is var waitMs and > 0)

@@ -15,17 +15,25 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>The model's readable catalogue entries on the disks; empty without recovery metadata.</summary>
+    /// <summary>
+    /// The readable copies of the model's catalogue entry that were saved in its folders; may be empty.
+    /// </summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
-    /// <summary>Reads a folder's unsigned catalogue entry, and the signed one in case that is damaged.</summary>
+    /// <summary>
+    /// Reads both copies of the catalogue entry saved in a model's folder: the unsigned one, then the signed one as a
+    /// fallback. Skips a copy that cannot be parsed.
+    /// </summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
             .Select(bytes => RecordBodyCodec.ParseEntry(bytes))
             .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
             .OfType<Entry>();
 
-    /// <summary>Loads the first consistent entry, manifest and .torrent, or returns null and the reason.</summary>
+    /// <summary>
+    /// Loads a catalogue entry, manifest and .torrent that match each other from the model's folders. Returns null and
+    /// the reason if there are none.
+    /// </summary>
     public (ValidatedModelMetadata? Content, string Problem) Load()
     {
         var problem = "its recovery metadata is missing or unreadable";
@@ -37,12 +45,15 @@ internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folde
                 problem =
                     $"{RecoveryMetadataFiles.Manifest} and {RecoveryMetadataFiles.Checksums} are missing or damaged";
             else if (ModelMetadataProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
-            else problem = "its entry, manifest and .torrent are invalid or do not agree";
+            else problem = "its catalogue entry, manifest and .torrent are invalid or do not match each other";
         }
         return (null, problem);
     }
 
-    /// <summary>Whether the model is from a private network: a folder has a signed entry but no network id.</summary>
+    /// <summary>
+    /// Whether the model came from a private network. That is inferred when one of its folders has a signed catalogue
+    /// entry but no network id file.
+    /// </summary>
     public bool IsFromPrivateNetwork() => Folders.Any(folder =>
         Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Any()
         && !Read(folder, RecoveryMetadataFiles.Network, RecordEnvelopeCodec.MaxBytes).Any());

@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
-/// Recovers the charters (network rules) and catalogue entries that version 0.1 deleted when their lease expired.
-/// SQLite leaves deleted rows in the file until it reuses the space, and a record's signature proves that it is intact.
+/// Recovers the network rules and catalogue entries that version 0.1 deleted when their time to live ended. SQLite
+/// leaves deleted rows in the file until it reuses the space, and a record's signature proves that it is intact.
 /// </summary>
 internal static class DeletedRecordRecovery
 {

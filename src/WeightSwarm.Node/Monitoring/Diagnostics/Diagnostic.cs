@@ -4,8 +4,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
 /// A current problem, described for the machine's owner. <c>About</c> is the affected folder, model or node (empty for
-/// this node) and is unique within a kind. The text names the subject and the value. Neither it nor the remedy ends in
-/// a full stop, and the remedy puts commands in backticks.
+/// this node); together with <c>Kind</c> it identifies the problem. <c>Text</c> says what is affected and what was
+/// observed. <c>Remedy</c> says how to fix it, with commands in backticks. Neither ends in a full stop.
 /// </summary>
 public sealed partial record Diagnostic(DiagnosticKind Kind, string About, string Text, string Remedy)
 {

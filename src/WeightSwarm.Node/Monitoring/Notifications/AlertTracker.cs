@@ -25,7 +25,10 @@ internal sealed class AlertTracker
     public long GetDurationMs((string Name, string About) alert, long nowMs) =>
         _seen.TryGetValue(alert, out var seen) ? nowMs - seen.FirstMs : 0;
 
-    /// <summary>Returns the milliseconds since an alert was last seen or, if never, since the first check.</summary>
+    /// <summary>
+    /// Returns the milliseconds since an alert was last seen. For an alert that was never seen, returns the time since
+    /// tracking began.
+    /// </summary>
     public long GetAbsenceMs((string Name, string About) alert, long nowMs) =>
         nowMs - (_seen.TryGetValue(alert, out var seen) ? seen.LastMs : _firstCheckMs ?? nowMs);
 

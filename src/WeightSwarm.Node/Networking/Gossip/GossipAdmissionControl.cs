@@ -52,7 +52,10 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         lock (_lock) return _bans.IsBanned(address, clock.Now.MonotonicMs);
     }
 
-    /// <summary>Runs a newly accepted connection, or aborts it before reading any data.</summary>
+    /// <summary>
+    /// Passes a new connection to the next handler if the bans and limits allow it. Otherwise aborts it before reading
+    /// any data.
+    /// </summary>
     public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var address = GetHostKey(connection);

@@ -9,6 +9,9 @@ internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, 
 {
     public bool UsesRelays => !options.IsLoopbackOnly;
 
-    /// <summary>Whether the node is willing to relay now. Others ignore this unless they can dial it.</summary>
+    /// <summary>
+    /// Whether this node currently offers to relay traffic for others. Peers use the offer only if they can connect to
+    /// this node directly.
+    /// </summary>
     public bool OffersRelay => UsesRelays && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
 }

@@ -13,7 +13,10 @@ internal static class HttpRangeResponseValidator
 
     private const long MinPartBytes = 64 << 10;
 
-    /// <summary>Checks a response before its body is read: it must be the range, a prefix or the whole file.</summary>
+    /// <summary>
+    /// Checks an HTTP response's status and headers before its body is read. It must contain the requested byte range,
+    /// the start of that range or the whole file.
+    /// </summary>
     public static WebSeedError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
@@ -26,7 +29,10 @@ internal static class HttpRangeResponseValidator
         };
     }
 
-    /// <summary>Returns the number of body bytes to skip before the range starts.</summary>
+    /// <summary>
+    /// Returns how many bytes of the response body precede the requested range, as when the server sends the whole
+    /// file.
+    /// </summary>
     public static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
         response.StatusCode == HttpStatusCode.OK ? range.First : 0;
 
@@ -67,12 +73,14 @@ internal static class HttpRangeResponseValidator
             404 or 410 =>
                 new WebSeedError(
                     WebSeedErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
-            416 => WrongFile("the server's file is shorter than the model's"),
+            416 => WrongFile("the server's file is shorter than expected"),
             _ => WrongFile($"the server returned {status}"),
         };
     }
 
-    /// <summary>Whether a response is a hub's refusal to serve a model whose terms must be accepted first.</summary>
+    /// <summary>
+    /// Whether Hugging Face or a mirror refused the request because the model's terms must be accepted first.
+    /// </summary>
     public static bool IsGated(HttpResponseMessage response) =>
         response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             && response.Headers.TryGetValues("X-Error-Code", out var codes) && codes.Contains("GatedRepo");

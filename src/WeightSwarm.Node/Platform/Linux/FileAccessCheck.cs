@@ -5,7 +5,10 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Checks this process's permissions on absolute paths, and suggests the command that grants them.</summary>
 internal static class FileAccessCheck
 {
-    /// <summary>The remedy for running out of file descriptors, phrased to follow a colon.</summary>
+    /// <summary>
+    /// Advice for a user whose daemon has run out of file descriptors. Starts in lower case, to be appended to an error
+    /// message.
+    /// </summary>
     public static string OpenFileLimitRemedy =>
         "this is retried automatically; if it recurs, raise the daemon's limit on open files " +
         (Container.IsCurrent ? "(the container's --ulimit nofile)" : "(LimitNOFILE in systemd, ulimit -n in a shell)");
@@ -25,7 +28,8 @@ internal static class FileAccessCheck
     }
 
     /// <summary>
-    /// Returns a folder, or the first entry below it, that may not be written; null if there is none.
+    /// Finds a path that this process may not write: the folder itself or anything in it. Returns null if there is
+    /// none.
     /// </summary>
     public static string? FindUnwritable(string folder) => IsWriteDenied(folder) ? folder
         : !Directory.Exists(folder) ? null

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>A line of proc_pid_mountinfo(5).</summary>
+/// <summary>A mounted file system, parsed from a line of /proc/self/mountinfo; see proc_pid_mountinfo(5).</summary>
 /// <param name="Root">The folder of the file system that is mounted; "/" for all of it.</param>
 /// <param name="Point">The mount point.</param>
 /// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>

@@ -15,7 +15,7 @@ public sealed record ProxySettings
     /// <summary>The proxy environment variables that the daemon was started with.</summary>
     public ProxyEnvironmentVariables Inherited { get; init; } = ProxyEnvironmentVariables.None;
 
-    /// <summary>Returns the proxy for a URL; null to connect directly, as always for this machine.</summary>
+    /// <summary>Returns the proxy for a URL, or null to connect directly. Loopback URLs never use a proxy.</summary>
     /// <exception cref="FormatException">The variable that applies is not a proxy's URL.</exception>
     internal ProxyEndpoint? Select(Uri url)
     {

@@ -22,6 +22,6 @@ internal static class DonateEnvironmentVariable
         return (donations, problems);
     }
 
-    /// <summary>Returns a folder's path in the form in which two spellings of it compare equal.</summary>
+    /// <summary>Removes a trailing slash, so that "/data/" and "/data" compare equal.</summary>
     public static string Normalise(string path) => Path.TrimEndingDirectorySeparator(path);
 }

@@ -23,8 +23,9 @@ internal sealed record UserFileFingerprint(string Path, long Bytes, long Modifie
 }
 
 /// <summary>
-/// A model's files in one local folder. Immutable. Verified model slices are complete and synced to disk. The user's
-/// own files, seeded where they are, have no donated folder, and only they have file stamps.
+/// A model's files in one local folder. Immutable. <c>Verified</c> has the slices that are complete and synced to disk.
+/// If these are the user's own files, <c>Donation</c> is null and <c>Files</c> has the metadata used to detect changes;
+/// otherwise <c>Files</c> is empty.
 /// </summary>
 internal sealed record LocalModelFolder(
     LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<UserFileFingerprint> Files)

@@ -8,7 +8,10 @@ internal sealed class TimedAuditRateLimiter(TimeProvider time)
 {
     public const int Burst = 8;
 
-    /// <summary>Burst limit across all peers: eight hours' worth, as audits come in three daily windows.</summary>
+    /// <summary>
+    /// Maximum burst of timed audit challenges from all peers together. It equals eight hours of challenges at the
+    /// sustained rate, because audits arrive in three batches a day.
+    /// </summary>
     public const int TotalBurst = 96;
 
     private const int MaxPeers = 4096;

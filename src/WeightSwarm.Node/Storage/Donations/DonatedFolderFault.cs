@@ -14,7 +14,7 @@ internal enum DonatedFolderFaultCause
     Unreadable,
     /// <summary>The folder's disk is failing, so its data is being moved elsewhere.</summary>
     Failing,
-    /// <summary>Backing off after a failed write.</summary>
+    /// <summary>A write to the folder's volume failed, so downloads to it are paused for a while.</summary>
     BackingOff,
     NoSparseFiles,
     /// <summary>The process or the system has run out of file descriptors.</summary>
@@ -22,15 +22,15 @@ internal enum DonatedFolderFaultCause
 }
 
 /// <summary>
-/// A problem that prevents normal use of a donated folder. The description and remedy are phrased to follow a colon.
-/// The remedy has commands in backticks, and is empty if there is none.
+/// A problem that prevents normal use of a donated folder. The description and remedy are sentence fragments for use in
+/// longer messages. The remedy has commands in backticks, and is empty if there is none.
 /// </summary>
 internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string Description, string Remedy)
 {
     public static DonatedFolderFault BackingOff { get; } = new(
         DonatedFolderFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
 
-    /// <summary>Whether the disk itself is in place and healthy, and only this process cannot use it.</summary>
+    /// <summary>Whether the disk is healthy, and this process only lacks permissions or file descriptors.</summary>
     public bool IsTemporary =>
         Cause is DonatedFolderFaultCause.NotPermitted or DonatedFolderFaultCause.TooManyOpenFiles;
 
@@ -51,19 +51,22 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
                 SuggestMount(donation));
     }
 
-    /// <summary>Creates the fault for a path that holds a different donation, of this node or of another.</summary>
+    /// <summary>
+    /// Creates the fault for the wrong disk being mounted: the marker file at the path identifies a different donated
+    /// folder, of this node or another.
+    /// </summary>
     public static DonatedFolderFault OtherDisk(Donation donation, DonatedFolderMarkerFile marker, bool isOwn) => new(
         DonatedFolderFaultCause.Away,
         $"{DonatedFolderMarkerFile.GetPath(donation.Path)} belongs to another donation " +
         (isOwn ? "of this node" : $"(of node {marker.Node})"),
         $"mount the right volume at {donation.Path}, or " + (isOwn
-            ? "use this one there with " +
+            ? "use the volume that is mounted there now with " +
                 $"`{FormatDonate(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)}`"
             : SuggestForget(donation.Path)));
 
     public static DonatedFolderFault NotResponding(string path) => new(
         DonatedFolderFaultCause.Away, $"the volume of {path} is not responding",
-        "check its disk or file server; the donation is served again once it responds. If it is permanently gone, " +
+        "check its disk or file server; the folder is used again once it responds. If it is permanently gone, " +
         SuggestForget(path));
 
     public static DonatedFolderFault Failing(Donation donation) => new(
@@ -72,7 +75,10 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"{ShellQuoting.Quote(donation.Path)}`; " +
         $"or, if the disk is healthy, run `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
 
-    /// <summary>Creates the fault for a donated folder whose layout needs sparse files that its volume lacks.</summary>
+    /// <summary>
+    /// Creates the fault for a donated folder that is set up to use sparse files, on a volume that does not support
+    /// them.
+    /// </summary>
     public static DonatedFolderFault NoSparseFiles(string path) => new(
         DonatedFolderFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +

@@ -73,7 +73,9 @@ internal sealed class DonatedFolderValidator(
         }
     }
 
-    /// <summary>Rejects a folder that belongs to another node, or has unrelated files in this node's paths.</summary>
+    /// <summary>
+    /// Rejects a folder that another node uses, or that has unrelated files where this node would store its data.
+    /// </summary>
     internal DonateResult? CheckContents(
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
@@ -105,8 +107,8 @@ internal sealed class DonatedFolderValidator(
     }
 
     /// <summary>
-    /// Rejects reusing a previously donated folder if that would mix up two disks, or if the quota is smaller than its
-    /// contents.
+    /// Checks whether <c>donate --take-over</c> may reuse a previously donated folder. Rejects it if this node expects
+    /// a different disk at that path, or if the quota is smaller than the folder's contents.
     /// </summary>
     internal DonateResult? CheckTakeOver(
         long quotaBytes, ExistingDonatedFolder folder, ImmutableArray<Donation> all)

@@ -27,7 +27,10 @@ internal static class SpaceToFreeCalculator
             : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
     }
 
-    /// <summary>Returns a donated folder's excess bytes, including trash; zero or negative if none.</summary>
+    /// <summary>
+    /// Returns how many bytes a donated folder must free to meet its quota and its volume's free-space reserve; zero or
+    /// negative if none. Data in the trash counts as used.
+    /// </summary>
     public static long GetExcessBytes(DonatedFolderStatus status) =>
         status.State == DonatedFolderState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,

@@ -39,8 +39,8 @@ internal sealed partial class DonatedSpaceReclaimer(
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
     /// <summary>
-    /// Works out how much space must be freed in each donated folder. Returns the moves to other donations that free
-    /// some of it, and asks the swarm core to hand the rest over to peers.
+    /// Works out how much space must be freed in each donated folder. Returns the slices to move to this node's other
+    /// donated folders, and asks the replication planner to move the rest to peers.
     /// </summary>
     public IReadOnlyList<SliceMove> PublishDemands(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, bool isClockSuspect)
@@ -86,8 +86,8 @@ internal sealed partial class DonatedSpaceReclaimer(
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
-    /// Sets <see cref="ModelFolderFlag.Handover"/> on catalogued models in donated folders that the owner wants back.
-    /// Call it before updating which models are in the catalogue.
+    /// Flags the catalogued models that must move to other nodes because the owner wants their donated folder back
+    /// (<see cref="ModelFolderFlag.Handover"/>). Call it before updating which models are in the catalogue.
     /// </summary>
     public void MarkHandovers()
     {
@@ -134,8 +134,9 @@ internal sealed partial class DonatedSpaceReclaimer(
     }
 
     /// <summary>
-    /// Stops managing the models that no peer will copy, once they are all that is left in the donated folder, and
-    /// returns their descriptions. Waits a while first, because catalogue entries arrive some time after startup.
+    /// Stops managing a donated folder's remaining models if no peer will copy any of them, as when they are not in the
+    /// catalogue. Keeps their files and returns their descriptions. Waits a while first, because catalogue entries
+    /// arrive some time after startup.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(
         DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
@@ -175,14 +176,17 @@ internal sealed partial class DonatedSpaceReclaimer(
             || !folder.Scan.IsPending
             && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
 
-    /// <summary>Returns the replica served from the owner's files if it has all the folder's slices, or null.</summary>
+    /// <summary>
+    /// Finds a copy of the same model in the owner's own files that has every slice stored in <paramref name="local"/>;
+    /// null if there is none.
+    /// </summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
             && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>
-    /// Whether this model delays returning the folder to its owner, because of trashed slices, a deadline, running work
-    /// or a pending decision by the owner.
+    /// Whether a donated folder cannot be returned to its owner yet because of this model. That is so while the model
+    /// has work in progress or slices in the trash, or is waiting for the owner's deadline or decision.
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {
@@ -211,7 +215,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
         var listed = string.Join(", ", left.Take(MaxListed)) + more;
         warnings.Set(new ReplicaWarnings.LeftoverFilesWarningKey(path),
-            $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
+            $"{path} is no longer donated, but these files were kept because no other node can take them over: " +
             $"{listed}",
             $"They may be the last copy: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
             "`weightswarm " +

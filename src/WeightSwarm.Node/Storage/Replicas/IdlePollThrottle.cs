@@ -3,8 +3,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Skips polls on an idle node, because each poll visits every model. One poll in two runs at 400 models, and one in
-/// ten at 2,000 or more. A poll is never skipped after a donated folder's status has changed.
+/// Makes an idle node check its local replicas less often, because each periodic check visits every model. Every second
+/// check runs at 400 models, and every tenth at 2,000 or more. None is skipped after a donated folder's status has
+/// changed.
 /// </summary>
 internal sealed class IdlePollThrottle
 {

@@ -17,7 +17,10 @@ internal sealed record StoredModelSnapshot(
     LocalModelKey Key, ValidatedModelMetadata Content, Guid? Donation, ModelDiskLayout Files, string Root,
     SliceSet Held, SliceSet Suspect, SliceSet Repairing)
 {
-    /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
+    /// <summary>
+    /// The number of slice repairs so far. Used to recognise verification results that a later repair has made
+    /// obsolete.
+    /// </summary>
     public int Repairs { get; init; }
 
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;

@@ -7,9 +7,9 @@ internal interface ISystemLoadGauge
 }
 
 /// <summary>
-/// Reports the machine as busy when Linux pressure stall information shows a task waiting for I/O in more than 40% of
-/// the last ten seconds, twice what the scrub itself may cause. On kernels without it, uses a load average above two
-/// per processor.
+/// Detects a busy machine from Linux pressure stall information. Busy means that some task waited for I/O during more
+/// than 40% of the last ten seconds, twice what scrubbing alone may cause. On kernels without that information, it
+/// means a load average above two per processor.
 /// </summary>
 internal sealed class SystemLoadGauge : ISystemLoadGauge
 {

@@ -21,13 +21,21 @@ internal sealed class VolumeScrubState
     /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
     public long NotBeforeMs { get; set; }
 
-    /// <summary>Whether there is nothing to read, and nothing can become ready before the next daily run.</summary>
+    /// <summary>
+    /// Whether this volume needs no scrubbing until the next daily run: no slice is being read or queued, and no damage
+    /// is suspected.
+    /// </summary>
     public bool IsIdle => Reading is null && _ready.Count == 0 && !IsSuspect;
 
-    /// <summary>Starts a new listing of the volume's slices, which <see cref="EndListing"/> completes.</summary>
+    /// <summary>
+    /// Clears the volume's scrub queue in order to rebuild it. Call <see cref="Add"/> for each slice, then
+    /// <see cref="EndListing"/>.
+    /// </summary>
     public void StartListing() => (_ready, _keepsReading, Bytes, IsSuspect) = (new(), false, 0, false);
 
-    /// <summary>Adds a slice. <paramref name="dueMs"/> is null unless it is to be read now.</summary>
+    /// <summary>
+    /// Counts a slice in the volume's size, and queues it for scrubbing unless <paramref name="dueMs"/> is null.
+    /// </summary>
     public void Add(StoredModelSnapshot model, SliceToScrub item, long? dueMs)
     {
         Bytes += item.Bytes;
@@ -41,7 +49,10 @@ internal sealed class VolumeScrubState
         if (dueMs is { } due) _ready.Enqueue((model, item), due);
     }
 
-    /// <summary>Abandons the current read if its slice is gone or is now suspected to be corrupt.</summary>
+    /// <summary>
+    /// Finishes rebuilding the scrub queue. Abandons the current read if its slice is gone, or has come under suspicion
+    /// and must be read again from its start.
+    /// </summary>
     public void EndListing()
     {
         if (!_keepsReading) Reading = null;

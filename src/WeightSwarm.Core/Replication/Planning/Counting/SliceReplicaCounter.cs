@@ -6,10 +6,10 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>
 /// Counts the replicas of a model slice and explains which of them count. <para> Not every advertised replica is
 /// reliable: two machines behind one router fail together, a node that has been offline for a week may never return,
-/// and a draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a
-/// shorter absence window, then one that is not draining, then the lowest id. <see cref="ReplicaDeficitCalculator"/>
-/// decides how many more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
-/// thread-safe.</para>
+/// and a draining node is about to leave. Within a failure domain, the counter prefers the node that was online most
+/// recently, as graded by <c>NodeOnlineStatus</c>, then one that is not draining, then the lowest id.
+/// <see cref="ReplicaDeficitCalculator"/> decides how many more replicas are needed. </para>
+/// <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 public sealed class SliceReplicaCounter
 {

@@ -20,12 +20,15 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelRep
     private int? _max;
 
     /// <summary>
-    /// Returns how many replicas and announced fetches on untrusted (new or discredited) nodes may count. Call it only
-    /// after all replicas on trusted nodes have been counted.
+    /// Returns how many replicas on untrusted nodes (new, or repeatedly failing audits) may count towards the replica
+    /// target, including those still being fetched. Call it only after all replicas on trusted nodes have been counted.
     /// </summary>
     public int GetMax() => _max ??= target - CountEstablished(target - target / 3);
 
-    /// <summary>How many more replicas or announced fetches on untrusted nodes would count.</summary>
+    /// <summary>
+    /// How many more replicas on untrusted nodes, including those still being fetched, may count towards the slice's
+    /// replica target.
+    /// </summary>
     public int Remaining => GetMax() - _counted;
 
     /// <summary>Resets the count for another model slice.</summary>

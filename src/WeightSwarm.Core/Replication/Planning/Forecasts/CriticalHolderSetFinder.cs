@@ -4,7 +4,10 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>A set of nodes that hold the only counted replicas of some of a model's slices.</summary>
+/// <summary>
+/// A set of nodes whose joint failure would lose some of a model's slices, because no other node has a replica of them
+/// that counts towards the target.
+/// </summary>
 /// <param name="Copies">The number of nodes; 0 if the slices are lost already.</param>
 /// <param name="FirstSlice">The first of those slices.</param>
 public readonly record struct CriticalHolderSet(int Copies, int FirstSlice);

@@ -5,8 +5,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Plans the fetches that start regardless of this node's rank: slices of pinned models, and slices for which it has
-/// deleted other replicas. They get free space before any repair. An instance serves one planner pass.
+/// Plans the fetches that this node starts without waiting for other candidate nodes: slices of pinned models, and
+/// slices that it has made space for by deleting other replicas. They get free space before any repair. An instance
+/// serves one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, FetchAnnouncementBudget budget, TimingProfile timings)
@@ -34,7 +35,10 @@ internal sealed class PriorityFetchScheduler(
         _missing.Add((step, own.Pinned.Contains(model.ModelId)));
     }
 
-    /// <summary>Returns a plan step per added slice. Add all running fetches to the fetch budget first.</summary>
+    /// <summary>
+    /// Decides for each slice passed to <see cref="Add"/> whether to fetch it now. The caller must first count all
+    /// running fetches against the fetch limits.
+    /// </summary>
     public List<ReplicationPlanStep> Decide()
     {
         var freeBytes = own.FreeBytes;

@@ -19,7 +19,10 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
         context, async cancellation => await ReadAsync(
             new DashboardActionControls(pass.IsOwner(context.Request)), FormValues.None, cancellation)));
 
-    /// <summary>Returns the texts of the fields for the limits that apply outside the schedule.</summary>
+    /// <summary>
+    /// Formats the initial values of the limits form: the upload and download rates that apply when no scheduled rule
+    /// does, and the monthly traffic cap.
+    /// </summary>
     public static (string Up, string Down, string Monthly) FormatDefaults(LimitsReply current)
     {
         var rules = current.Rules.Where(rule => rule.When.Count == 0).ToList();

@@ -35,7 +35,7 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             spellcheck="false"></label>
         """);
 
-    /// <summary>Renders a link to the page with a form, or the equivalent command.</summary>
+    /// <summary>Renders a link to a form for a signed-in user, or the equivalent CLI command for anyone else.</summary>
     public Html Link(string path, string label, string command) => !IsOwner ? ShellCommandMarkup.Line(command)
         : Html.Of($"""<p class="go"><a class="button" href="{path}">{label}</a></p>""");
 }

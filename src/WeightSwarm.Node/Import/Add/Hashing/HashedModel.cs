@@ -5,8 +5,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// A fully hashed model: its .torrent, both raw and parsed, its manifest, and its files in torrent order, with stamps
-/// to detect later changes.
+/// A fully hashed model: its .torrent (raw and parsed), its manifest and its files. The files are ordered as in the
+/// .torrent, and carry the file system metadata needed to detect later changes.
 /// </summary>
 internal sealed record HashedModel(
     ReadOnlyMemory<byte> MetainfoBytes, Metainfo Metainfo, Manifest Manifest, ImmutableArray<ScannedFile> Files)

@@ -47,9 +47,9 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// Hashes one file of a model whose other files have not arrived yet, and returns its SHA-256. Saves the hashes so
-    /// that the later <c>add</c> does not read the file again, provided it stays unchanged. The key and its journal
-    /// must be those of the complete model. Cancellation is checked after each piece.
+    /// Hashes one file while the rest of its model is still downloading, and returns its SHA-256. Saves the hashes in
+    /// <paramref name="journal"/>, so that <c>add</c> need not read the file again unless it changes. Pass the same key
+    /// and journal as for hashing the whole model. Cancellation is checked after each piece.
     /// </summary>
     /// <exception cref="IOException">The file cannot be read or has changed.</exception>
     internal async Task<Hash256> HashFileAsync(
@@ -80,8 +80,8 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// Estimates the size of the .torrent, which lists each file twice with its path and once as padding. The manifest
-    /// needs no separate check: it has the same size limit and is always smaller.
+    /// Estimates the size of the .torrent in bytes. Each file appears in both the v1 and the v2 file list, and adds a
+    /// padding entry. The manifest needs no estimate: it has the same size limit and is always smaller.
     /// </summary>
     private static long EstimateMetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
     {

@@ -75,7 +75,7 @@ internal sealed partial class EmptyReplicaCreator(
                 core?.View?.Find(model)?.Entry,
                 ModelSourcePeerFinder.GetHolders(core, model)), stopping);
             var (content, problem) = entry is null
-                ? (null, "the entry is no longer in the catalogue")
+                ? (null, "the model is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);
             return new ReplicaWorkQueue.MetadataFetched(model, content, problem);
         }

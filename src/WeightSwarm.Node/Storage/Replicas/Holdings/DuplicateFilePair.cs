@@ -3,8 +3,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Two files found to be identical, with the kept file's metadata from before the comparison. The redundant file is to
-/// be replaced with a hard link.
+/// Two identical files, of which <c>Redundant</c> is to be replaced with a hard link to <c>Kept</c>. <c>KeptBefore</c>
+/// is the kept file's metadata from before they were compared.
 /// </summary>
 internal sealed record DuplicateFilePair(
     DeduplicationCandidateFile Redundant, DeduplicationCandidateFile Kept, FileMetadata KeptBefore);

@@ -21,13 +21,15 @@ internal sealed partial class UnrecordedSliceScanner(
     private readonly Dictionary<Guid, Task> _lastScans = [];
 
     /// <summary>
-    /// The outcome of a scan. Without findings, the folder was unchanged, still changing or unreadable.
+    /// The result of scanning a folder for slices that the database lacks. <c>Findings</c> is null if the folder was
+    /// unchanged, still changing or unreadable.
     /// </summary>
     internal sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
         : ReplicaWorkQueue.WorkItem;
 
     /// <summary>
-    /// Starts the scans of a model's folders that are due, at most one per <paramref name="planMs"/>.
+    /// Starts scanning a model's folders for slices that the database lacks. Unless a scan was requested, each folder
+    /// is scanned at most once every <paramref name="planMs"/> milliseconds.
     /// </summary>
     public void Update(LocalReplica replica, long planMs, CancellationToken stopping)
     {
@@ -48,8 +50,8 @@ internal sealed partial class UnrecordedSliceScanner(
     }
 
     /// <summary>
-    /// Returns the slices that have data in a folder, are not in the database, and may be complete because no scan has
-    /// shown otherwise. That data must not be deleted.
+    /// Returns the slices that have data in a folder but are missing from the database, except those that a scan found
+    /// incomplete. They may be intact replicas, so their data must not be deleted.
     /// </summary>
     /// <exception cref="IOException">The folder cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
@@ -62,7 +64,10 @@ internal sealed partial class UnrecordedSliceScanner(
             .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
     }
 
-    /// <summary>Records a scan's findings, and flushes the intact slices so that they are held again.</summary>
+    /// <summary>
+    /// Handles a finished folder scan. Syncs the intact slices that it found to disk, so that they count as this node's
+    /// replicas again.
+    /// </summary>
     public async Task OnScannedAsync(ScanCompleted completed, CancellationToken stopping)
     {
         var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);

@@ -6,8 +6,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Moves;
 
 /// <summary>
-/// Slices of one model to move from a folder to another donation. If the target already serves them, the source holds
-/// only duplicates, and nothing has to be copied.
+/// Slices of one model to move to another donated folder on this node. If the target folder already has them, nothing
+/// needs to be copied.
 /// </summary>
 internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Guid Target, List<int> Slices);
 
@@ -24,7 +24,7 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
     /// <summary>The planned moves, in the order in which to carry them out.</summary>
     public IReadOnlyList<SliceMove> Moves => _moves;
 
-    /// <summary>The bytes that the planned moves will write to each donation.</summary>
+    /// <summary>The bytes that the planned moves will write to each donated folder, by its id.</summary>
     public Dictionary<Guid, long> PlannedBytes { get; } = [];
 
     /// <summary>Plans moves out of a donated folder; returns a request for the space still to be freed.</summary>

@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 internal sealed class AdjacentDamageFinder(Func<IScrubReader> readers, StoredSliceTracker holdings)
 {
     /// <summary>
-    /// Reads the piece next to each bad piece at the edge of a slice, and withdraws the neighbouring slice if that
-    /// piece is bad too. Reads at most two pieces.
+    /// If a slice's first or last piece is corrupt, also checks the adjacent piece in the neighbouring slice. Stops
+    /// advertising that slice if its piece is corrupt too. Reads at most two pieces.
     /// </summary>
     public async Task WithdrawDamagedNeighboursAsync(LocalReplica replica, SliceVerificationResult finding)
     {

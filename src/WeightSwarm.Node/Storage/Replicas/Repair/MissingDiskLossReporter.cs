@@ -16,7 +16,10 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 internal sealed class MissingDiskLossReporter(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
-    /// <summary>Reports unavailable slices as lost if a peer has them and they fit in the free donated space.</summary>
+    /// <summary>
+    /// Reports slices on a long-missing disk as lost, so that they can be fetched again. Includes only those that a
+    /// peer can supply and that fit in this node's free donated space.
+    /// </summary>
     public async Task UpdateAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {

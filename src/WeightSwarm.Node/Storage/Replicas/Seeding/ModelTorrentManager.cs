@@ -92,7 +92,10 @@ internal sealed partial class ModelTorrentManager(
         FailFetches(replica);
     }
 
-    /// <summary>Re-adds a model with only its intact pieces, after pieces were found corrupt or recovered.</summary>
+    /// <summary>
+    /// Re-adds a model to the BitTorrent engine with only its intact pieces, after pieces were found corrupt or were
+    /// recovered.
+    /// </summary>
     public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         await CloseAsync(replica, stopping);
