@@ -53,8 +53,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ArgumentNullException.ThrowIfNull(options);
         if (options is { UsesInternet: true, FindInterface: null } && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
-                $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
-                "internet access.");
+                $"A torrent engine on the loopback address {options.Listen} must not use the internet; listen on " +
+                "another address, or disable internet access.");
         // A bound engine also listens on several addresses.
         var scope = options.FindInterface is null ? options.Listen : new IPEndPoint(IPAddress.Any, options.Listen.Port);
         var port = ListenEndpointResolver.ResolveWildcardPort(scope).Port;

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Computes when gossip next has periodic work. Covers everything that a tick checks except broadcast, which has its
-/// own timer.
+/// Computes when the gossip layer next has periodic work, such as pinging, dialling or reconciling records. Broadcasts
+/// are excluded, because they have their own timer.
 /// </summary>
 internal sealed class GossipSchedule(
     GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
@@ -22,8 +22,9 @@ internal sealed class GossipSchedule(
     private long _overlayDueMs;
 
     /// <summary>
-    /// Returns the monotonic time at which work is next due if no input arrives, or now if every tick has work. Set
-    /// <paramref name="onlyPostponed"/> if no input since the last call could have brought a deadline forward.
+    /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Returns the
+    /// current time if there is work on every timer tick. Set <paramref name="onlyPostponed"/> to reuse cached
+    /// deadlines; that is safe only if none can have moved earlier since the last call.
     /// </summary>
     public long GetNextDueMs(Instant now, bool onlyPostponed)
     {
@@ -34,8 +35,9 @@ internal sealed class GossipSchedule(
     }
 
     /// <summary>
-    /// Returns a cut-off time: pings and reconciliations due before it run early, together with one that is due now. A
-    /// node then wakes about once per ping period instead of once per stream.
+    /// Returns the time up to which upcoming pings and record reconciliations should run now, as one batch. It is in
+    /// the future only if one of them is already due. Batching wakes the node about once per ping period instead of
+    /// once per peer connection.
     /// </summary>
     public Instant GetHorizon(Instant now)
     {

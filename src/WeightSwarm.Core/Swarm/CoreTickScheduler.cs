@@ -35,8 +35,9 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the next tick time for a new record. Another node's record of what it stores, fetches or has audited may
-    /// change the replication plan, but checking for that needs no tick.
+    /// Notes that a new gossip record may make periodic work due sooner. Most records force a timer tick. A peer's
+    /// record of what it stores, fetches or has audited only causes the due times to be rechecked, in case it changes
+    /// the replication plan.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -47,8 +48,9 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the next tick time after an input. Any input other than a tick may make it earlier, except a frame that
-    /// only postpones work and neither closes a stream nor brings a peer back online.
+    /// Updates the time of the next timer tick after the protocol state machine has handled an input. Most inputs may
+    /// move it earlier. The exception is a received frame that only postpones work, without closing a stream or
+    /// bringing a peer back online.
     /// </summary>
     public void OnInputHandled(CoreInput input, Instant now)
     {

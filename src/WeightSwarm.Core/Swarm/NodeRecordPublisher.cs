@@ -64,8 +64,9 @@ internal sealed class NodeRecordPublisher(
     }
 
     /// <summary>
-    /// Returns when (monotonic) the node record is next due. Changes are batched, but a few changes of address or
-    /// donated space skip batching: peers need both before they can dial a new node or place replicas on it.
+    /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
+    /// normally delayed and published together. A limited number of changes to its address or donated space go out at
+    /// once, because peers need both before they can dial a new node or place replicas on it.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -81,8 +82,8 @@ internal sealed class NodeRecordPublisher(
     }
 
     /// <summary>
-    /// Returns this node's record if it was published since startup. A record from an earlier run is returned only
-    /// until the node's current details are known. Otherwise returns null and schedules a republication.
+    /// Returns the published record that describes this node. If it is missing or stale, returns null and schedules a
+    /// new one. A record from before the last restart becomes stale once the node's current details are known.
     /// </summary>
     public Record? GetCurrentRecord()
     {

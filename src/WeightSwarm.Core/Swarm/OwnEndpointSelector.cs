@@ -80,7 +80,10 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         if (lan.Count > 0 && IsUsedByAnotherMember(observed)) yield return Create(lan[0], !path.IsBehindNat);
     }
 
-    /// <summary>Whether the node has peers on the internet, none of which sees it at the private address.</summary>
+    /// <summary>
+    /// Whether this node has peers outside its LAN, which see it at a public or proxy address rather than at the given
+    /// private one.
+    /// </summary>
     private bool HasPeersBeyond(IPAddress address) =>
         IsPublic(reachability.IPv4.ObservedAddress) || IsPublic(reachability.IPv6.ObservedAddress) ||
         reachability.ProxyAddress is { } proxy && !proxy.Equals(address);

@@ -32,7 +32,7 @@ internal sealed class IdleTorrentAnnouncer(
         }
     }
 
-    /// <summary>Handles the peers that one DHT node has named for an info-hash of 40 hex digits.</summary>
+    /// <summary>Handles the peers that a DHT lookup returned for a torrent. The info-hash has 40 hex digits.</summary>
     public void OnPeersFound(string infoHash, IEnumerable<IPEndPoint> peers)
     {
         if (torrents.FindByInfoHash(infoHash) is not { Loaded: null } torrent) return;

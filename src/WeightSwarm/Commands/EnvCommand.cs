@@ -89,7 +89,10 @@ internal static class EnvCommand
         }
     }
 
-    /// <summary>Returns the daemon's fallback hub; empty if it has none or does not report its settings.</summary>
+    /// <summary>
+    /// Returns the URL of the server that handles requests for models not in the catalogue (hub.fallback). Empty if
+    /// none is set or the daemon does not report its settings.
+    /// </summary>
     private static async Task<string> GetFallbackHubAsync(DaemonConnection daemon)
     {
         try

@@ -12,7 +12,10 @@ namespace WeightSwarm.Cli.Connection;
 /// </summary>
 internal static class UnixGroupSocketConnector
 {
-    /// <summary>The child's first argument. The second is the socket's descriptor.</summary>
+    /// <summary>
+    /// The first command-line argument of the helper process that connects a socket to the daemon for its parent. The
+    /// second argument is the socket's file descriptor.
+    /// </summary>
     public const string ChildArgument = "--connect-inherited-socket";
 
     private const string Sg = "/usr/bin/sg", ProgramVariable = "WEIGHTSWARM_PROGRAM";
@@ -22,7 +25,9 @@ internal static class UnixGroupSocketConnector
     // The child's exit codes. They differ from those of sg and the shell.
     private const int Connected = 0, Refused = 10, Missing = 11, Denied = 12;
 
-    /// <summary>Whether sg exists, and would not ask this user for the group's password.</summary>
+    /// <summary>
+    /// Whether sg(1) is installed and lets this user switch to the service's group without a password.
+    /// </summary>
     public static bool IsAvailable =>
         File.Exists(Sg) && File.Exists("/etc/group") && IsMember(File.ReadLines("/etc/group"), Environment.UserName);
 
@@ -55,7 +60,10 @@ internal static class UnixGroupSocketConnector
         }
     }
 
-    /// <summary>Connects the inherited socket, in the child, and returns the exit code.</summary>
+    /// <summary>
+    /// Runs in the helper process: connects the socket inherited from its parent to the daemon's control socket.
+    /// Returns the helper's exit code.
+    /// </summary>
     public static int ConnectInherited(int descriptor)
     {
         var path = StateFolder.GetControlSocketPath(StateFolder.SystemPath);

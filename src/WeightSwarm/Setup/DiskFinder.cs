@@ -10,7 +10,7 @@ namespace WeightSwarm.Cli.Setup;
 /// <param name="HoldsState">Whether the state folder, and so the default donation, is on it.</param>
 internal sealed record Disk(string MountPoint, string Type, long FreeBytes, bool HoldsState);
 
-/// <summary>Lists the mounted file systems that suit a donation.</summary>
+/// <summary>Lists the mounted file systems on which the user could donate disk space.</summary>
 internal static partial class DiskFinder
 {
     private const long MinFreeBytes = 100_000_000;

@@ -17,14 +17,17 @@ internal sealed class LocalNodeHealthScore
 
     private const int MaxScore = 8;
 
-    /// <summary>Minimum number of monitored nodes for their silence to count against this node's own health.</summary>
+    /// <summary>
+    /// This node treats silence from the nodes that it monitors as a sign of its own failure only if it monitors at
+    /// least this many.
+    /// </summary>
     private const int MinSubjects = 4;
 
     private int _score;
     private long _scoredMs = long.MinValue;
     private long? _isolatedSinceMs;
 
-    /// <summary>The most recent reason for a non-zero score.</summary>
+    /// <summary>Why this node last rated itself less than fully healthy, such as a late event loop.</summary>
     public string Reason { get; private set; } = "";
 
     /// <summary>Whether too few of the monitored nodes are responding. Any incoming frame may change this.</summary>

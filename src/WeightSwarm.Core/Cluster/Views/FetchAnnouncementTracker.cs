@@ -20,7 +20,10 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     /// <summary>Whether a node has abandoned so many announced fetches that its announcements are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>Applies a fetch announcement; returns whether its author is now trusted again.</summary>
+    /// <summary>
+    /// Records a node's announcement that it is fetching a model slice. Returns true if that node had been rated
+    /// unreliable for abandoning fetches and is now trusted again.
+    /// </summary>
     public bool Apply(GossipedModelRecords parts, Record record, TimingProfile timings, Instant now)
     {
         var body = RecordBodyCodec.ReadClaim(record);
@@ -48,8 +51,9 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     }
 
     /// <summary>
-    /// Closes the announced fetches of model slices that a node has just acquired. That node's fetches count as
-    /// completed, and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
+    /// Updates the fetch history when a node reports newly stored model slices. Its own fetches of those slices count
+    /// as completed. Other nodes' stalled fetches of them count as abandoned. Returns the nodes that became, or stopped
+    /// being, unreliable.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
         GossipedModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, TimingProfile timings,
@@ -71,7 +75,10 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>Counts only proven progress for a fetch from now on; returns whether its state changed.</summary>
+    /// <summary>
+    /// Stops trusting the progress that a peer reports for a fetch. From now on, progress counts only if the peer backs
+    /// it with a Merkle proof. Returns whether the fetch's state changed.
+    /// </summary>
     public static bool RequireProof(GossipedModelRecords parts, ReplicaKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
@@ -150,7 +157,10 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>Returns a peer's fetch announcement with only the progress that this node has accepted.</summary>
+    /// <summary>
+    /// Adds this node's own assessment to a peer's fetch announcement: when the fetch started, when it last made
+    /// credible progress, and whether its reported progress is doubted or has been disproved.
+    /// </summary>
     private static SliceFetchAnnouncement WithAcceptedProgress(
         SliceFetchAnnouncement claim, AnnouncedFetchAttempt attempt) => claim with
         {

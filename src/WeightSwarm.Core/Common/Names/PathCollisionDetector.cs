@@ -2,7 +2,7 @@ namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
 /// Detects collisions among a model's paths: duplicates, names that differ only in case, and names used for both a file
-/// and a folder. Fastest when paths are added in torrent order.
+/// and a folder. Fastest when paths are added sorted, as a torrent lists them.
 /// </summary>
 public sealed class PathCollisionDetector
 {

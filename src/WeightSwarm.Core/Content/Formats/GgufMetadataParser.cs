@@ -17,7 +17,10 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
 
     public ulong Remaining { get; private set; } = count;
     public bool IsDone => Remaining == 0 && _arrays.Count == 0;
-    /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
+    /// <summary>
+    /// The parse error, or null if there is none. The invalid data starts at the beginning of the most recent input
+    /// buffer.
+    /// </summary>
     public string? Error { get; private set; }
     /// <summary>Number of bytes to skip after those that the last call consumed.</summary>
     public long BytesToSkip { get; private set; }
@@ -129,7 +132,10 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         return true;
     }
 
-    /// <summary>Parses the next elements of the innermost array of strings or arrays.</summary>
+    /// <summary>
+    /// Continues parsing the innermost unfinished array, whose elements are strings or nested arrays. Returns the
+    /// number of bytes consumed.
+    /// </summary>
     private int ReadElements(ref ByteCursor cursor, long bytesRemaining)
     {
         var (type, left, depth) = _arrays.Pop();

@@ -23,7 +23,10 @@ public abstract class JsonChunkParser : StreamingFileParser
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast) => ConsumeJson(window, isLast);
 
-    /// <summary>Like <see cref="Consume"/>, for a JSON section of a file.</summary>
+    /// <summary>
+    /// Parses the next chunk of JSON and returns the number of bytes consumed. Unlike <see cref="Consume"/>, it also
+    /// suits files in which only one section is JSON.
+    /// </summary>
     private protected int ConsumeJson(ReadOnlySpan<byte> window, bool isLast)
     {
         var reader = new Utf8JsonReader(window, isLast, _state);

@@ -27,7 +27,9 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, Immutab
     /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);
 
-    /// <summary>Maximum number of models of each kind.</summary>
+    /// <summary>
+    /// Maximum length of each list: the required models, and the models that this one was derived from.
+    /// </summary>
     public const int MaxModels = 8;
     /// <summary>Maximum combined length of all names and labels, in characters.</summary>
     public const int MaxCharacters = 1024;

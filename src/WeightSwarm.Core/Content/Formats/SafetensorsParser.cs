@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// Parses a safetensors header: u64 length, JSON, then data (https://huggingface.co/docs/safetensors). Validates it as
 /// the reference implementation does: names are unique, dtype × shape = bytes, the tensors cover the data without gaps
 /// or overlaps, and the file ends with the last one. Unknown dtypes skip the size check. Pass
-/// <paramref name="quantisation"/> only if parameters are packed into elements.
+/// <paramref name="quantisation"/> only if the file packs several model parameters into each tensor element.
 /// </summary>
 public sealed class SafetensorsParser(string file, long fileBytes, QuantisationConfig? quantisation = null)
     : JsonChunkParser(file)

@@ -7,9 +7,11 @@ namespace WeightSwarm.Core.Content.Formats;
 internal static class WeightFileSelector
 {
     /// <summary>
-    /// Returns the files to count, preferring safetensors to GGUF. The largest set in each folder (model*,
-    /// consolidated*, *.fp16.*) counts. Folders are components of one model, except those conventionally used for
-    /// alternative formats. Only one GGUF set counts, since each is a quantisation of the entire model.
+    /// Returns the weight files to include in a model's tensor totals, so that no weights count twice. Safetensors
+    /// files are preferred. Each folder is one component of the model and contributes its largest set of files (such as
+    /// model*, consolidated* or *.fp16.*). Folders that conventionally hold alternative formats are used only if there
+    /// are no others. Without safetensors, only the largest set of GGUF files counts, since each set is a quantisation
+    /// of the entire model.
     /// </summary>
     public static IEnumerable<FileInspectionResult> SelectCountedFiles(IReadOnlyList<FileInspectionResult> files)
     {

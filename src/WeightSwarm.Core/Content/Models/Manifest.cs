@@ -15,7 +15,7 @@ public sealed record ManifestFile(string Path, long Bytes, Hash256 Sha256, Hash2
 public sealed record ManifestParseResult(Manifest? Manifest, string Reason);
 
 /// <summary>
-/// The immutable list of a model's files in torrent order, with everything that audits and restores need. The
+/// The immutable list of a model's files, sorted by path, with the sizes and hashes needed to verify them. The
 /// serialisation is canonical, so the same files always give the same hash.
 /// </summary>
 public sealed class Manifest
@@ -34,7 +34,7 @@ public sealed class Manifest
         Hash = Hash256.Compute(bytes);
     }
 
-    /// <summary>The files in torrent order.</summary>
+    /// <summary>The model's files, sorted by path as in its torrent.</summary>
     public ImmutableArray<ManifestFile> Files { get; }
 
     /// <summary>SHA-256 of <see cref="ToBytes"/>, as recorded in the catalogue entry.</summary>

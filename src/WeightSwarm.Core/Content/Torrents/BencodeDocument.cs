@@ -18,7 +18,7 @@ public enum BencodeKind : byte
 /// <param name="MaxValues">Maximum total number of values and keys, at least 1. Each costs 16 bytes of memory.</param>
 public readonly record struct BencodeLimits(int MaxDepth, int MaxValues)
 {
-    /// <summary>32 levels and a million values.</summary>
+    /// <summary>The default parser limits: 32 levels of nesting and a million values.</summary>
     public static BencodeLimits Default { get; } = new(32, 1_000_000);
 }
 

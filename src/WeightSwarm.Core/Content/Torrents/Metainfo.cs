@@ -67,7 +67,7 @@ public sealed class Metainfo
     public string Name { get; }
     /// <summary>Piece length in bytes, a power of two.</summary>
     public long PieceLength { get; }
-    /// <summary>The files in torrent order, without padding files.</summary>
+    /// <summary>The files in the order in which the torrent lists them, without padding files.</summary>
     public ImmutableArray<MetainfoFileEntry> Files { get; }
     /// <summary>Total size of the files in bytes, excluding padding.</summary>
     public long Bytes { get; }
@@ -112,8 +112,9 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// Returns a piece's BEP 52 hash: its piece layer entry, or the pieces root of a single-piece file. To compute it
-    /// from leaves, use <see cref="MerkleTree.ComputePieceHash"/> or <see cref="MerkleTree.ComputeSmallFileRoot"/>.
+    /// Returns a piece's BitTorrent v2 (BEP 52) hash: its piece layer entry, or the file's Merkle root if the file has
+    /// only one piece. To compute it from block hashes, use <see cref="MerkleTree.ComputePieceHash"/> or
+    /// <see cref="MerkleTree.ComputeSmallFileRoot"/>.
     /// </summary>
     public Hash256 GetPieceHashV2(int piece)
     {
@@ -143,8 +144,8 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// Returns the .torrent for the BitTorrent engine: only the info dictionary, piece layers and any hints, so that no
-    /// third-party trackers or web seeds are contacted.
+    /// Returns a .torrent reduced to its info dictionary and piece layers, so that the BitTorrent engine contacts no
+    /// third-party trackers or web seeds. DHT nodes and a web seed are added only if <paramref name="hints"/> has them.
     /// </summary>
     /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
     public byte[] ToEngineBytes(TorrentSourceHints? hints = null)

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// The catalogue shards (buckets) that this node subscribes to. A shard counts as "watched" only once its records of
-/// who stores what have arrived, so that no decisions use incomplete data. An unsharded node subscribes to and watches
-/// all shards.
+/// Tracks which shards of the model catalogue this node subscribes to. A new shard is used for decisions ("watched")
+/// only after its records of who stores what have arrived. In a small network the catalogue is not sharded, and the
+/// node subscribes to and watches all of it.
 /// </summary>
 internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShardingRules rules, long startedMs)
 {
@@ -20,7 +20,9 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     {
         public long SinceMs { get; } = sinceMs;
         public long LastWantedMs { get; set; }
-        /// <summary>Whether a reconciliation with another subscriber has completed.</summary>
+        /// <summary>
+        /// Whether the shard's records have been synchronised with another node that subscribes to it.
+        /// </summary>
         public bool IsReconciled { get; set; } = reconciled;
         public bool Watched { get; set; } = reconciled;
     }
@@ -47,14 +49,17 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
 
-    /// <summary>The catalogue shards (buckets) whose records have arrived; null means all.</summary>
+    /// <summary>
+    /// The catalogue shards for which this node has received enough records to make decisions; null if it follows the
+    /// whole catalogue.
+    /// </summary>
     public IReadOnlySet<int>? Watched =>
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether to enter sharded mode, given the number of live nodes and how many are sharded. True above the upper
-    /// threshold of network size. Between the two thresholds, true only if most nodes are sharded and this node has
-    /// never left sharded mode.
+    /// Whether this node should start following only some shards of the catalogue. True if the number of live nodes
+    /// exceeds the upper size threshold. Between the lower and upper thresholds, true only if most nodes are already
+    /// sharded and this node has never switched back to the whole catalogue.
     /// </summary>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
@@ -156,8 +161,8 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     private static long GetSettleAloneMs(TimingProfile timings) => 6 * GetSettleMs(timings);
 
     /// <summary>
-    /// Returns how long an unneeded subscription is kept (normally an hour), so that it is not added and dropped with
-    /// every fetch.
+    /// Returns how long this node stays subscribed to a catalogue shard that it no longer needs (normally an hour). The
+    /// delay avoids subscribing and unsubscribing for every fetch.
     /// </summary>
     private static long GetRetentionMs(TimingProfile timings) => 12 * timings.ReconcileMs;
 }

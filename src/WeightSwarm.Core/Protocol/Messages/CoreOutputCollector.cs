@@ -10,7 +10,9 @@ internal sealed class CoreOutputCollector
     private readonly SortedDictionary<SessionId, AppendablePushFrame> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
-    /// <summary>The last frame queued for a session, if it is a push that can take more records.</summary>
+    /// <summary>
+    /// The last frame queued for a peer, if it carries gossip records and more can be appended to it.
+    /// </summary>
     private sealed class AppendablePushFrame(V1.Push push)
     {
         public V1.Push Push { get; } = push;
@@ -28,8 +30,8 @@ internal sealed class CoreOutputCollector
     public void Close(SessionId session, string reason) => Add(new CoreOutput.CloseSessionRequest(session, reason));
 
     /// <summary>
-    /// Pushes records in frames well below the size limit. Consecutive pushes to a session during one input share a
-    /// frame.
+    /// Queues gossip records for a peer, in frames well below the size limit. Consecutive calls for the same session
+    /// share a frame if they are made while handling the same input.
     /// </summary>
     public void Push(SessionId to, IEnumerable<Record> records)
     {

@@ -8,7 +8,7 @@ public enum SliceDeletionReason
 {
     /// <summary>The network has more replicas than its target.</summary>
     Trim,
-    /// <summary>The volume's free space is below its reserve.</summary>
+    /// <summary>The volume has less free space than its owner asked to keep free.</summary>
     LowSpace,
     /// <summary>The disk is failing, so its model slices are handed to other nodes while still readable.</summary>
     DiskFault,
@@ -26,10 +26,10 @@ public enum SliceDeletionReason
 /// </summary>
 /// <param name="Donation">The donated folder's name in reports.</param>
 /// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/> and
-/// <see cref="SliceDeletionReason.MakeRoom"/>, which the core determines itself.</param>
+/// <see cref="SliceDeletionReason.MakeRoom"/>, which the state machine determines itself.</param>
 /// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
-/// <param name="DeadlineUnixMs">Time after which slices are released without waiting for proofs; null for
-/// never.</param>
+/// <param name="DeadlineUnixMs">Time after which slices are deleted even if no peer has proved that it has a copy;
+/// null for never.</param>
 /// <param name="From">The slices stored in the donated folder, by model id.</param>
 public sealed record FreeUpSpaceRequest(
     string Donation, SliceDeletionReason Reason, long Bytes, long? DeadlineUnixMs,

@@ -7,12 +7,12 @@ public sealed record SavedPeerState
 {
     /// <summary>When each node, including this one, first became known, in Unix milliseconds.</summary>
     public ImmutableArray<(NodeId Node, long SinceUnixMs)> Known { get; init; } = [];
-    /// <summary>The longest-lived neighbours.</summary>
+    /// <summary>The peers that have been this node's gossip neighbours for longest.</summary>
     public ImmutableArray<RememberedPeer> Anchors { get; init; } = [];
     /// <summary>Nodes that were dialled successfully, most recent first.</summary>
     public ImmutableArray<RememberedPeer> Reached { get; init; } = [];
     /// <summary>Current and past bans. End times are on the monotonic clock of the current run.</summary>
     public ImmutableArray<PeerBan> Bans { get; init; } = [];
-    /// <summary>Negative peer scores.</summary>
+    /// <summary>The reputation scores of the peers whose score is below zero.</summary>
     public ImmutableArray<(NodeId Peer, int Points)> Scores { get; init; } = [];
 }

@@ -10,7 +10,10 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// </summary>
 public static class ChallengeLeafSelector
 {
-    /// <summary>Maximum leaves per challenge, which keeps the answer well below the frame limit.</summary>
+    /// <summary>
+    /// Maximum number of 16 KiB blocks (Merkle leaves) in one proof-of-possession challenge. It keeps the answer well
+    /// below the maximum frame size.
+    /// </summary>
     public const int MaxLeaves = 8;
 
     private const int MaxDraws = 1024;
@@ -18,7 +21,10 @@ public static class ChallengeLeafSelector
     private static ReadOnlySpan<byte> Domain => "weightswarm/leaves/1\0"u8;
     private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
 
-    /// <summary>Selects <paramref name="count"/> distinct leaves (all, if fewer), in model slice order.</summary>
+    /// <summary>
+    /// Selects the <paramref name="count"/> distinct 16 KiB blocks (Merkle leaves) that a challenged node must prove it
+    /// stores, ordered by position. Selects all blocks if the model slice has fewer.
+    /// </summary>
     public static ImmutableArray<MerkleLeafPosition> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
     {
@@ -34,8 +40,8 @@ public static class ChallengeLeafSelector
     }
 
     /// <summary>
-    /// Selects one Merkle leaf within the given parts of a model slice, or null if they have none. Uses its own hash
-    /// domain string, so the result is independent of other challenges.
+    /// Selects one 16 KiB block (Merkle leaf) to challenge from the downloaded portions of a model slice; null if they
+    /// contain none. A separate hash prefix makes the choice independent of other kinds of challenge.
     /// </summary>
     public static MerkleLeafPosition? SelectWithin(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)

@@ -27,7 +27,10 @@ public readonly record struct Nonce(UInt128 Value)
         return bytes.Length == Size;
     }
 
-    /// <summary>Derives a nonce: the truncated SHA-256 of a secret, attempt, model slice and audited node.</summary>
+    /// <summary>
+    /// Derives the nonce for a proof-of-possession challenge. It is the truncated SHA-256 of a secret, the attempt
+    /// number, the model slice and the challenged node's id.
+    /// </summary>
     public static Nonce Derive(ReadOnlySpan<byte> secret, long attempt, Hash256 model, int slice, NodeId holder)
     {
         var bytes = new byte[Domain.Length + secret.Length + sizeof(long) + sizeof(int) + 2 * Hash256.Size];

@@ -36,7 +36,10 @@ public readonly record struct RangeFingerprint
 
     private RangeFingerprint(ulong a, uint b) => (_a, _b) = (a, b);
 
-    /// <summary>Fingerprints a sum of ids. Safe only among nodes that trust each other.</summary>
+    /// <summary>
+    /// Computes the fingerprint of a range of records from their count and the sum of their ids. Collisions can be
+    /// forged, so this is safe only among nodes that trust each other.
+    /// </summary>
     internal static RangeFingerprint FromSum(UInt128 sum, long count, RangeFingerprintKey key)
     {
         var low = SplitMix64.Mix((ulong)sum ^ (ulong)key.Y);

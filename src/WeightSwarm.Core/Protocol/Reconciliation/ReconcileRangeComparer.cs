@@ -24,7 +24,8 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     public long ItemsRead { get; private set; }
 
     /// <summary>
-    /// Writes the initiator's first message: the whole index as 16 ranges, or as one if the sets are probably equal.
+    /// Writes the first message of a set reconciliation, which splits all local records into 16 ranges. With
+    /// <paramref name="asOne"/> it has a single fingerprint instead, for a peer that probably has the same records.
     /// </summary>
     public void Open(bool asOne)
     {
@@ -74,14 +75,17 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     }
 
     /// <summary>
-    /// Whether the reply has space to split or list a range of this many items and still return a fingerprint for each
-    /// remaining range.
+    /// Whether the reply has room to describe a differing range in detail, as a list of ids or as smaller ranges.
+    /// Enough room must remain for one fingerprint for each range that is still to be answered.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
         ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
         : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
 
-    /// <summary>Replies with a range's local fingerprint. A nearly full reply merges all remaining ranges.</summary>
+    /// <summary>
+    /// Adds this node's fingerprint of a range of records to the reply. If the reply is nearly full, one fingerprint
+    /// covers this range and all remaining ones.
+    /// </summary>
     private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
     {
         ReconcileRangeBound upper = ranges[i].Upper;

@@ -8,8 +8,8 @@ public static class CatalogueLeaseRenewal
 
     /// <summary>
     /// Returns one author's records that must be re-signed now, in signing order. A record is due halfway through its
-    /// lease, because version 0.1 daemons drop expired records. It is also due if it is dated in the future, because
-    /// peers reject it. <paramref name="unixMs"/> is the time as confirmed by peers.
+    /// validity period, because version 0.1 daemons drop expired records. It is also due if it is dated in the future,
+    /// because peers reject it. <paramref name="unixMs"/> is the time as confirmed by peers.
     /// </summary>
     public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
     {
@@ -29,7 +29,10 @@ public static class CatalogueLeaseRenewal
         return due;
     }
 
-    /// <summary>Whether network rules or a catalogue entry need re-signing: half expired, or future-dated.</summary>
+    /// <summary>
+    /// Whether a record of network rules or a catalogue entry must be signed again. True if half of its validity period
+    /// has passed, or if it is dated in the future.
+    /// </summary>
     public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
         (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
 }

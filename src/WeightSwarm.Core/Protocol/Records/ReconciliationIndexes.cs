@@ -3,9 +3,10 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The reconciliation indexes of a record set. An unsharded node compares all records in one session. A sharded node
-/// compares the records that belong to no catalogue shard (bucket), and then each shard. An unsharded node builds those
-/// partial indexes only when a sharded peer asks for them.
+/// The indexes used to find out which gossip records differ between this node and a peer. A node that follows the whole
+/// catalogue compares all records in one session. A node that follows only some catalogue shards first compares the
+/// records that belong to no shard, and then each shard. The first kind of node builds per-shard indexes only when a
+/// peer asks for them.
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
@@ -15,10 +16,16 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
-    /// <summary>All records except the expired network rules and catalogue entries that version 0.1 drops.</summary>
+    /// <summary>
+    /// The index for reconciling all records with a version 0.1 daemon. It omits expired network rules and catalogue
+    /// entries, which that version rejects.
+    /// </summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>The records in no catalogue shard, except the expired ones that version 0.1 daemons drop.</summary>
+    /// <summary>
+    /// The index for reconciling network-wide records (those in no catalogue shard) with a version 0.1 daemon. It omits
+    /// the expired records that version 0.1 rejects.
+    /// </summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
         new(table, static r => CatalogueShard.Compute(r, CatalogueShard.MaxBits) == CatalogueShard.None);
 
@@ -42,7 +49,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
     public void Trim(SubscribedRecordFilter kept) => _scopes?.Trim(kept);
 
-    /// <summary>Drops the partial indexes that an unsharded node built for sharded peers, once unused.</summary>
+    /// <summary>
+    /// Frees the per-shard record indexes that were built only to answer peers. Does nothing if this node follows only
+    /// some catalogue shards, because it then needs them itself.
+    /// </summary>
     public void ForgetScopes()
     {
         if (!_isSharded) _scopes = null;

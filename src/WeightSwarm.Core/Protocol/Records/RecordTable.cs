@@ -51,7 +51,10 @@ internal sealed class RecordTable(ulong salt)
         return null;
     }
 
-    /// <summary>Recomputes the expiry of an author's renewable records whose ids have this eight-byte prefix.</summary>
+    /// <summary>
+    /// Recomputes the expiry time of records that their author has renewed. The records are identified by the first
+    /// eight bytes of their id. Kinds of record that cannot be renewed are skipped.
+    /// </summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {
         HashSlotIndex.Cursor place = default;

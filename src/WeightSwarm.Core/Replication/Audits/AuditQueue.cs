@@ -67,7 +67,10 @@ internal sealed class AuditQueue
         return audit;
     }
 
-    /// <summary>Blocks further audits of a node until this challenge ends and the given time is reached.</summary>
+    /// <summary>
+    /// Records that a node has been sent an audit challenge. Its next audit waits until this one ends, and starts no
+    /// earlier than <paramref name="notBeforeMs"/>.
+    /// </summary>
     public void OnChallengeStarted(NodeId holder, long notBeforeMs)
     {
         var audits = GetOrAdd(holder);

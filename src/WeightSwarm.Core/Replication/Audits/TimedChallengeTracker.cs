@@ -2,7 +2,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Results of the timed challenges of one replica since the daemon started.</summary>
+/// <summary>
+/// How a peer has answered requests to hash parts of one replica within a time limit, since this daemon started.
+/// </summary>
 /// <param name="InTime">Number of correct answers within the time limit.</param>
 /// <param name="Slow">Number of correct but late answers.</param>
 /// <param name="Different">Number of answers with a different hash.</param>
@@ -15,8 +17,9 @@ public sealed record TimedChallengeResults(int InTime, int Slow, int Different, 
 }
 
 /// <summary>
-/// Tracks the results of this node's timed challenges. They are not gossiped and do not affect replica counts, because
-/// a slow or busy disk or a distant peer can also cause a late answer. Not thread-safe.
+/// Tracks how peers answer this node's timed challenges: requests to hash stored data faster than it could be
+/// downloaded. The results are not gossiped and do not affect replica counts, because a slow or busy disk or a distant
+/// peer can also cause a late answer. Not thread-safe.
 /// </summary>
 public sealed class TimedChallengeTracker
 {

@@ -17,7 +17,10 @@ internal sealed class OwnClaimRateLimiter
     public void OnPublished(TimingProfile timings, Instant now) =>
         _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
 
-    /// <summary>Whether the rate limit allows the most fetch announcements that one planner pass can make.</summary>
+    /// <summary>
+    /// Whether this node can announce a full batch of fetches without exceeding its peers' rate limit. A full batch is
+    /// the most that one run of the replication planner can start.
+    /// </summary>
     public bool AllowsBatch(TimingProfile timings, Instant now) =>
         _claims.Has(GetRate(timings), FetchAnnouncementBudget.MaxClaims, now.MonotonicMs);
 

@@ -9,7 +9,10 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>The phase of the procedure by which a node safely deletes its replica of a model slice.</summary>
 public enum ReplicaDeletionPhase
 {
-    /// <summary>The node wants to delete its replica, but it is too early or too few others are known.</summary>
+    /// <summary>
+    /// The node wants to delete its replica but has not announced that yet. Either its waiting time has not passed, or
+    /// it knows of too few other replicas.
+    /// </summary>
     Waiting,
     /// <summary>The intent to delete is announced, and given time to reach the model slice's other nodes.</summary>
     Announced,
@@ -31,15 +34,15 @@ internal sealed record ReplicaDeletionAttempt
     /// <summary>Monotonic time when the phase ends; for Waiting and BackingOff, the earliest it may end.</summary>
     public required long DueMs { get; init; }
     /// <summary>
-    /// This node's ticket, which orders competing attempts to delete the same model slice. Set from
-    /// <see cref="ReplicaDeletionPhase.Announced"/> on.
+    /// The time of this node's deletion announcement, and its node id. They decide who goes first when several nodes
+    /// want to delete the same model slice. Set from <see cref="ReplicaDeletionPhase.Announced"/> on.
     /// </summary>
     public ReplicaDeletionTicket Ticket { get; init; }
     /// <summary>Number of overlay neighbours when this node announced its intent to delete the replica.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Nodes that announced an earlier intent (smaller ticket) to delete the model slice. Their replicas are not
-    /// counted, even if they withdraw that intent, because their earlier answers cannot be relied on.
+    /// Nodes that announced, before this node did, that they would delete the same model slice. Their replicas do not
+    /// count as remaining copies, even if they cancel: their earlier proofs of possession cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
     /// <summary>Results of asking other nodes to prove they store the model slice; no entry if not asked.</summary>

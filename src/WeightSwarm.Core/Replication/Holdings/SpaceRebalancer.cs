@@ -10,9 +10,10 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Frees space for an under-replicated model when all nodes are full. Each round performs one swap
-/// (<see cref="SliceSwapPlan"/>): other nodes prove that they store the slices to fetch, this node safely deletes
-/// better-replicated slices, and the planner fetches into the freed space. See docs/internals/releases.md.
+/// Frees space for an under-replicated model when all nodes are full, by swapping well-replicated slices for its
+/// slices. One swap (<see cref="SliceSwapPlan"/>) runs at a time. First, other nodes prove that they can supply the
+/// needed slices. Then this node safely deletes better-replicated slices, and fetches the needed ones into the freed
+/// space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
     NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
@@ -30,7 +31,10 @@ internal sealed class SpaceRebalancer(
         public Instant Started { get; } = started;
         /// <summary>Replica count of the slices to fetch, including those that other nodes are about to add.</summary>
         public int Copies { get; set; } = copies;
-        /// <summary>The nonces of the challenges that no holder has answered with a proof yet.</summary>
+        /// <summary>
+        /// The nonces of the pending challenges that ask peers to prove they store the slices that this node wants to
+        /// fetch. Nothing is deleted until this list is empty.
+        /// </summary>
         public List<Nonce> Unproven { get; } = [];
         public bool HasReleased { get; set; }
     }
@@ -41,12 +45,18 @@ internal sealed class SpaceRebalancer(
     /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
     public Hash256? Beneficiary => _round?.Model;
 
-    /// <summary>Returns the slices to release now, each with the number of replicas that must remain.</summary>
+    /// <summary>
+    /// Returns the local slices to delete now to make room for an under-replicated model. Each comes with the number of
+    /// replicas that must remain on other nodes.
+    /// </summary>
     public IEnumerable<(ReleasableSlice Slice, int CopiesToLeave)> GetReleases() =>
         _round is { Unproven.Count: 0 } round
             ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
 
-    /// <summary>Starts, re-evaluates or ends a swap of replicas. Call it after every planner pass.</summary>
+    /// <summary>
+    /// Starts, re-evaluates or ends an attempt to replace well-replicated local slices with under-replicated ones. Call
+    /// it after every run of the replication planner.
+    /// </summary>
     /// <param name="view">The view of that pass.</param>
     /// <param name="isAllowed">Whether this node may release slices, and its owner wants no space back.</param>
     /// <param name="now">The time of that pass.</param>
@@ -62,7 +72,10 @@ internal sealed class SpaceRebalancer(
         else if (now.MonotonicMs >= _startMs) Start(view, shortages, now);
     }
 
-    /// <summary>Records whether a node proved that it stores a slice to fetch. Ignores unrelated challenges.</summary>
+    /// <summary>
+    /// Records whether a peer proved that it stores a slice that this node is making room for. If it did not, the
+    /// attempt to make room ends. Results of other challenges are ignored.
+    /// </summary>
     public void OnProofReceived(CoreInput.PossessionChallengeEnded proof, TimingProfile timings, Instant now)
     {
         if (_round is not { } round || !round.Unproven.Contains(proof.Nonce)) return;
@@ -70,7 +83,10 @@ internal sealed class SpaceRebalancer(
         else End(round, retryInMs: timings.IntentTtlMs, now);
     }
 
-    /// <summary>Reserves the space freed by a deleted replica for the under-replicated slices to fetch.</summary>
+    /// <summary>
+    /// Records that a replica was deleted to make room, and reserves the freed space for the under-replicated slices
+    /// that will replace it.
+    /// </summary>
     public void OnReleased()
     {
         if (_round is not { } round) return;
@@ -144,9 +160,9 @@ internal sealed class SpaceRebalancer(
     }
 
     /// <summary>
-    /// Returns <paramref name="copies"/> plus the number of nodes that started freeing space for the model before this
-    /// node; null if that meets the model's target. Without this, all nodes would delete replicas at once, and other
-    /// models could end up with fewer replicas than this one.
+    /// Predicts a model's replica count: <paramref name="copies"/> plus one for each node that started freeing space
+    /// for it before this node did. Returns null if that already meets the model's target. Without this check, all
+    /// nodes would free space at once, and other models could end up with fewer replicas than this one.
     /// </summary>
     private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {

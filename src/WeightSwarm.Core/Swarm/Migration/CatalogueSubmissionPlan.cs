@@ -20,11 +20,16 @@ public sealed class CatalogueSubmissionPlan
     public IReadOnlyList<Hash256> Finished => _finished;
     /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
     public IReadOnlyList<PendingCatalogueSubmission> Refused => _refused;
-    /// <summary>Catalogue entries that this node is authorised to sign itself, without proposing them.</summary>
+    /// <summary>
+    /// Catalogue entries that this node is authorised to sign and publish without another node's approval.
+    /// </summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
-    /// <summary>Catalogue entries to propose, in this order, to the nodes that may add models.</summary>
+    /// <summary>Catalogue entries to submit for approval, in this order, to the nodes that may add models.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
-    /// <summary>This node's proposals to retract, after those in <see cref="Propose"/> are signed.</summary>
+    /// <summary>
+    /// Catalogue entries whose request for approval this node should withdraw. Withdraw them after submitting those in
+    /// <see cref="Propose"/>.
+    /// </summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
@@ -77,7 +82,10 @@ public sealed class CatalogueSubmissionPlan
         core.View?.Find(offer.Entry.ModelId) is not null
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
-    /// <summary>Creates catalogue submissions that ignore all earlier rejections and withdrawals.</summary>
+    /// <summary>
+    /// Creates requests to add models to the catalogue, even if those models were rejected or removed from it before.
+    /// Only later rejections and removals apply to the new requests.
+    /// </summary>
     public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {

@@ -69,7 +69,9 @@ internal sealed class ModelDependencyMapper
     private static int GetRank(ModelHealth health) =>
         (int)health.Risk + (health.Risk == ModelLossRisk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
-    /// <summary>Whether the entry covers only some of a repository's files (its revision has a "+" suffix).</summary>
+    /// <summary>
+    /// Whether a model is available but has only some of its repository's files, shown by a '+' in its revision.
+    /// </summary>
     private static bool IsPartial(ModelHealth health) => health.Risk != ModelLossRisk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
 }

@@ -5,7 +5,10 @@ using WeightSwarm.Node.State.Durability;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>A copy of network state for <c>health</c>, <c>show</c> and <c>why</c> to use off the event loop.</summary>
+/// <summary>
+/// A copy of the network state, so that the <c>health</c>, <c>show</c> and <c>why</c> commands can build their reports
+/// without blocking the event loop.
+/// </summary>
 internal sealed record ModelReportSnapshot(
     SwarmSnapshot Swarm, HolderReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals)
 {

@@ -56,7 +56,7 @@ internal sealed partial class LanHttpServer(
         else if (!IsLocalHostName(host, Dns.GetHostName()))
             await RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
-                "use the machine's IP address or its name on the local network for this port");
+                "this host name is not accepted: use the machine's IP address or its name on the local network");
         else if (await inbox.IsPrivateAsync(context.RequestAborted))
             await RejectAsync(
                 context, StatusCodes.Status403Forbidden,

@@ -21,7 +21,10 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     /// <summary>The file's entry in the .torrent, which gives its range of pieces.</summary>
     public MetainfoFileEntry Layout => Content.Metainfo.Files[Index];
 
-    /// <summary>The file's HTTP ETag. It matches Hugging Face's if this node has the model's commit proof.</summary>
+    /// <summary>
+    /// The file's HTTP ETag. It equals Hugging Face's if this node has the Git objects that link the model's files to
+    /// their commit.
+    /// </summary>
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;
 
     /// <summary>The content of the Git LFS pointer that represents this file in the repository.</summary>
@@ -31,8 +34,8 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
     /// <summary>
-    /// Creates a file for a model that has no proof of its Git commit. The file's Git object id is unknown, so it is
-    /// presented as a Git LFS file.
+    /// Describes a file of a model whose Git commit and tree objects this node lacks. The file's Git object id is then
+    /// unknown, so it is presented as a Git LFS file.
     /// </summary>
     public static ServedModelFile CreateWithoutProof(ValidatedModelMetadata content, int index)
     {

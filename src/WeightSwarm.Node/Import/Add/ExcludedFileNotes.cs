@@ -39,7 +39,8 @@ internal static class ExcludedFileNotes
         var secrets = scan.Files.Where(file => file.PublishedSecret is not null)
             .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
         if (secrets.Count > 0)
-            yield return "warning: kept because the model needs them and the hub has already published them: " +
+            yield return "warning: kept files that appear to contain secrets, because the model needs them and " +
+                "the hub has already published them: " +
                 $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
     }
 

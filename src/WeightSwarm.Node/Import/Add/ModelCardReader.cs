@@ -7,7 +7,9 @@ internal static class ModelCardReader
 {
     private const string Name = "README.md";
 
-    /// <summary>Returns the card's path, ignoring letter case, or null if there is no card.</summary>
+    /// <summary>
+    /// Returns the path of a folder's model card (README.md, in any letter case), or null if it has none.
+    /// </summary>
     public static string? Find(string folder)
     {
         try
@@ -21,7 +23,7 @@ internal static class ModelCardReader
         }
     }
 
-    /// <summary>Reads the card's front matter; null if there is no card or no front matter.</summary>
+    /// <summary>Reads the YAML front matter of a folder's model card (README.md); null if either is missing.</summary>
     public static ModelCard? Read(string folder) =>
         Find(folder) is { } path ? ModelCard.Read(SmallFileReader.ReadBytes(path, ModelCard.MaxBytes)) : null;
 }

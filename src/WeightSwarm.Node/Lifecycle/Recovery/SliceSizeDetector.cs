@@ -14,8 +14,8 @@ internal static class SliceSizeDetector
     private sealed record SliceFileSample(MetainfoFileEntry File, long Slice, long Pieces);
 
     /// <summary>
-    /// Returns the number of pieces per slice that fits the most files, preferring a catalogue entry's value; null if
-    /// no file is split into slices.
+    /// Infers the number of torrent pieces per slice from the slice files on disk. Returns the value that explains the
+    /// most file sizes; a value from a catalogue entry wins a tie. Returns null if no file is split into slices.
     /// </summary>
     public static int? Detect(Metainfo metainfo, string folder, ModelFoundOnDisks model)
     {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Holds the result of the latest background check. Thread-safe.</summary>
+/// <summary>Holds the node's problems as found by the latest background health check. Thread-safe.</summary>
 internal sealed class LatestDiagnostics
 {
     private volatile IReadOnlyList<Diagnostic>? _all;

@@ -38,7 +38,10 @@ public static class StateFolderCheck
                     $"Restrict access: `{Container.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
     }
 
-    /// <summary>Checks the actual rights, since commands in a container run as the daemon's user.</summary>
+    /// <summary>
+    /// Reports the first path in the state folder that this process cannot write to. In a container, commands run as
+    /// the daemon's user, so the result also applies to the daemon.
+    /// </summary>
     private static Diagnostic? CheckAccess(string folder) =>
         ListOwnEntries(folder).Prepend(folder).FirstOrDefault(FileAccessCheck.IsWriteDenied) is not { } path ? null
             : new Diagnostic(
@@ -60,8 +63,8 @@ public static class StateFolderCheck
     }
 
     /// <summary>
-    /// Returns a path that the daemon's user owns. That is the folder, unless others may write to it too, as on a NAS
-    /// share. Then it is the node's key, which only its owner can read.
+    /// Returns a path whose owner shows which user the daemon runs as. This is normally the state folder. If other
+    /// users may write to that folder, as on a NAS share, it is the node's key file, which only its owner can read.
     /// </summary>
     private static string FindOwnerReference(string folder)
     {
@@ -71,8 +74,9 @@ public static class StateFolderCheck
     }
 
     /// <summary>
-    /// Lists the entries that the daemon writes. The default donation may be a separate volume, the owner writes the
-    /// configuration, and a NAS adds folders such as @eaDir and #recycle to its shares.
+    /// Lists the files and subfolders of the state folder that the daemon must be able to write. Skips the default
+    /// donated folder (it may be a separate volume), the configuration file (the user writes it), and system folders
+    /// such as a NAS's @eaDir and #recycle.
     /// </summary>
     private static IEnumerable<string> ListOwnEntries(string folder) => Directory.EnumerateFileSystemEntries(folder)
         .Where(path => Path.GetFileName(path)

@@ -11,7 +11,10 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     /// <summary>The identity of the alert across checks.</summary>
     public (string Name, string About) Key => (Diagnostic.Kind.Name, About);
 
-    /// <summary>The alert's description, worded to stay accurate when the problem also affects other items.</summary>
+    /// <summary>
+    /// The alert's description. If the problem lists affected folders, models or nodes, the text names only the one
+    /// that this alert is about.
+    /// </summary>
     public string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
 
     /// <summary>

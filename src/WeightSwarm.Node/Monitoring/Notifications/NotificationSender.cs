@@ -55,7 +55,10 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
 
     public void Dispose() => _webhooks.Dispose();
 
-    /// <summary>Recognises an ntfy server by its host name, or by the parameter that turns on its templates.</summary>
+    /// <summary>
+    /// Whether a URL points to an ntfy push notification server. True if the host name contains "ntfy" or the query has
+    /// ntfy's template parameter.
+    /// </summary>
     internal static bool IsNtfy(string address) => new Uri(address) is var url
         && (url.Host.Contains("ntfy", StringComparison.Ordinal)
             || url.Query.Split('?', '&').Any(pair => pair.Split('=')[0] is "tpl" or "template" or "x-template"));

@@ -8,7 +8,10 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>Longest a handshake keeps its slot. A slower one is waiting for the peer, not the CPU.</summary>
+    /// <summary>
+    /// How long a TLS handshake counts towards the limit on concurrent handshakes. One that takes longer is waiting for
+    /// the peer rather than using the CPU.
+    /// </summary>
     private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
         _closeDelay = TimeSpan.FromSeconds(1);
 
@@ -43,7 +46,10 @@ internal sealed class GossipConnection : IDisposable
         return true;
     }
 
-    /// <summary>Releases the slot once the handshake is complete or is waiting for the peer.</summary>
+    /// <summary>
+    /// Stops counting this connection towards the limit on concurrent TLS handshakes. Called once its handshake is
+    /// complete or is only waiting for the peer.
+    /// </summary>
     public void ReleaseSlot()
     {
         if (Interlocked.Exchange(ref _hasSlot, 0) == 1) _slots.Release();

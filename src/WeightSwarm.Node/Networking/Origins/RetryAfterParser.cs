@@ -6,9 +6,10 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal static class RetryAfterParser
 {
     /// <summary>
-    /// Returns the longer of Retry-After (RFC 9110, seconds or a date) and the time left in a RateLimit field ("t=" in
-    /// seconds, draft-ietf-httpapi-ratelimit-headers); 0 if neither is present. Every response may have that field, so
-    /// it counts only if no requests remain ("r=").
+    /// Returns how long the server asks clients to wait, in milliseconds; 0 if it does not ask. Takes the longer of
+    /// Retry-After (RFC 9110, seconds or a date) and the RateLimit header's reset time ("t=" in seconds,
+    /// draft-ietf-httpapi-ratelimit-headers). Any response may carry RateLimit, so it is ignored if it says that
+    /// requests remain ("r=" above 0).
     /// </summary>
     public static long GetDelayMs(HttpResponseHeaders headers, DateTimeOffset now)
     {

@@ -25,7 +25,7 @@ internal sealed class TorrentTunnel : IDisposable
 
     public NodeId Holder { get; }
 
-    /// <summary>The address to give to the engine.</summary>
+    /// <summary>The loopback address that the torrent engine connects to in order to reach the remote peer.</summary>
     public IPEndPoint Address { get; }
 
     public bool HasEnded => _running.IsCompleted;

@@ -20,7 +20,10 @@ public sealed class ServiceSandbox
     private readonly bool _isService;
     private readonly MountEntry[] _mounts;
 
-    /// <summary>Takes the text of /proc/self/mountinfo and systemd's $STATE_DIRECTORY, if it is set.</summary>
+    /// <summary>
+    /// Creates a description of the sandbox from the text of /proc/self/mountinfo and the value of systemd's
+    /// $STATE_DIRECTORY (null if unset).
+    /// </summary>
     internal ServiceSandbox(string mounts, string? stateDirectory)
     {
         _isService = !string.IsNullOrEmpty(stateDirectory);
@@ -67,8 +70,9 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Returns the <c>weightswarm</c> subfolder of an absolute path if that subfolder is writable, and the path itself
-    /// is not writable or, for the system service, belongs to another user. Otherwise returns the path.
+    /// Chooses the folder for the daemon to write to: the given absolute path, or its <c>weightswarm</c> subfolder. The
+    /// subfolder must exist and be writable. It is chosen if the path is not writable, or if the daemon is the system
+    /// service and another user owns the path.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Platform.Runtime;
 internal sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool restrictsReplies)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
-    /// <summary>The most unread input that is buffered for one connection.</summary>
+    /// <summary>Maximum number of received but unread bytes to buffer for one connection.</summary>
     public int ReadBufferBytes { get; init; } = 1 << 20;
 
     public bool CanBind(EndPoint endpoint) =>
@@ -25,8 +25,8 @@ internal sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool 
 }
 
 /// <summary>
-/// Listens on <see cref="DaemonOptions.LocalAddress"/> and on the bound interface, which may be missing at startup and
-/// may return with other addresses.
+/// Accepts connections on <see cref="DaemonOptions.LocalAddress"/> and on the network interface that the daemon is
+/// restricted to. That interface may be missing at startup, and may come back with different addresses.
 /// </summary>
 internal sealed class InterfaceBoundListener : IConnectionListener
 {

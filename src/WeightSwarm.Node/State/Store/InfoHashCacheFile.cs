@@ -31,7 +31,10 @@ internal static class InfoHashCacheFile
         }
     }
 
-    /// <summary>Writes the file without flushing it, and ignores failure. Skips a v2-only torrent.</summary>
+    /// <summary>
+    /// Writes a torrent's info-hashes to the cache file, without fsync and ignoring I/O errors. Does nothing for a
+    /// v2-only torrent.
+    /// </summary>
     public static void TryWrite(string path, Hash256 torrent, Metainfo metainfo)
     {
         if (!metainfo.IsHybrid) return;

@@ -13,8 +13,9 @@ namespace WeightSwarm.Node.State.Store;
 internal static class PowerCutRecovery
 {
     /// <summary>
-    /// After a power cut, model slices verified up to this many milliseconds before the last one are re-verified. The
-    /// cut came at an unknown later time, so this covers at least as long before the cut.
+    /// The period, in milliseconds, whose model slices are verified again after a power cut. It is measured back from
+    /// the last recorded verification, because the time of the cut is unknown. The cut came later, so every slice
+    /// verified within this long before it is included.
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 

@@ -78,7 +78,8 @@ internal sealed partial class PossessionProofServer(
         }
     }
 
-    [LoggerMessage(3001, LogLevel.Debug, "{Peer} exceeded the rate limit for proofs; not proving slice {Slice}")]
+    [LoggerMessage(
+        3001, LogLevel.Debug, "{Peer} sent too many proof-of-possession challenges; not proving slice {Slice}")]
     private partial void LogBusy(string peer, int slice);
 
     [LoggerMessage(3002, LogLevel.Debug, "Ignoring a challenge from {Peer}, which is not a member")]

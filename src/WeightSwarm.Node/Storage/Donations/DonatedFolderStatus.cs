@@ -38,12 +38,15 @@ internal sealed record DonatedFolderStatus(
     public bool IsSuspended { get; init; }
 
     /// <summary>
-    /// Bytes of recovery metadata that have not been written yet for lack of space. They get free space before any
-    /// slice does.
+    /// Bytes of recovery metadata (the files needed to restore models from this disk alone) that are unwritten for lack
+    /// of space. Space that becomes free goes to them before any model slice.
     /// </summary>
     public long MetadataBacklogBytes { get; init; }
 
-    /// <summary>Bytes free for recovery metadata, given quota and reserve, even if no slices are accepted.</summary>
+    /// <summary>
+    /// Bytes available for the metadata that lets models be restored from this disk alone. Limited by the folder's
+    /// quota and the space that the owner keeps free. May be positive even if the folder accepts no model slices.
+    /// </summary>
     public long MetadataAvailableBytes { get; init; }
 
     /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
@@ -52,10 +55,15 @@ internal sealed record DonatedFolderStatus(
     /// <summary>Whether the folder is available and this process may write to it.</summary>
     public bool IsWritable { get; init; }
 
-    /// <summary>The counter in the folder's marker file; 0 while it is unavailable.</summary>
+    /// <summary>
+    /// A counter stored in the folder's marker file to detect that the folder was rolled back to an older state; 0
+    /// while the folder is unavailable.
+    /// </summary>
     public long Generation { get; init; }
 
-    /// <summary>Whether measuring the usage again now would correct an overestimate.</summary>
+    /// <summary>
+    /// Whether the folder's recorded disk usage is an overestimate that measuring it again would correct.
+    /// </summary>
     public bool NeedsRecount { get; init; }
 
     /// <summary>Whether new slices may be stored there, space permitting.</summary>

@@ -20,11 +20,15 @@ internal sealed class LowSpacePolicy(LowDiskSpaceDurationStore store, Clock cloc
 
     private sealed record LowSpacePeriod(long DurationMs, long AtMs, long SavedMs);
 
-    /// <summary>Returns how long free space may be low before data is given up: an hour in production.</summary>
+    /// <summary>
+    /// Returns how long a volume may be short of free space before the node starts handing its data over to peers: an
+    /// hour in production.
+    /// </summary>
     public static long GetGracePeriodMs(TimingProfile timings) => 2 * timings.ReleaseWaitMs;
 
     /// <summary>
-    /// Returns how long peers have to copy the data after the grace period, before it is deleted: a week in production.
+    /// Returns how long peers have to copy data off a nearly full volume before it is deleted anyway: a week in
+    /// production. It starts when the grace period for short dips in free space ends.
     /// </summary>
     public static long GetDeadlineMs(TimingProfile timings) => timings.TrashMs;
 

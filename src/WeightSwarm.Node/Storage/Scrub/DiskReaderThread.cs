@@ -2,7 +2,10 @@ using System.Collections.Concurrent;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>A dedicated thread, because I/O priority is per thread and a slow disk must not block others.</summary>
+/// <summary>
+/// Runs disk reads on a dedicated thread. Linux sets I/O priority per thread, and a slow disk must not block reads from
+/// other disks.
+/// </summary>
 internal sealed class DiskReaderThread : IDisposable
 {
     private readonly BlockingCollection<Action> _work = [];

@@ -6,8 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
 /// <summary>
-/// The effect of a scenario on one model: the current number of durable replicas of the model's worst slice, the median
-/// and worst forecasts over all trials, and the number of trials in which it loses at least one slice.
+/// The simulated effect of a what-if scenario on one model. <c>Now</c> is the current number of durable replicas of its
+/// least-replicated slice. <c>Median</c> and <c>Worst</c> are the forecasts over all random trials. <c>DrawsLost</c> is
+/// the number of trials in which at least one slice is lost.
 /// </summary>
 public sealed record ModelWhatIfResult(int Now, ModelRepairForecast Median, ModelRepairForecast Worst, int DrawsLost);
 
@@ -31,8 +32,9 @@ public sealed record WhatIfSimulationTotals(
 }
 
 /// <summary>
-/// The result of a <see cref="WhatIfScenario"/>, with models in view order. <c>Draws</c> is the number of trials (1 if
-/// the scenario involves no randomness), each of which removes <c>NodesGone</c> nodes.
+/// The result of simulating a <see cref="WhatIfScenario"/>, such as the loss of nodes. <c>Models</c> has the same order
+/// as the network view's model list. <c>Draws</c> is the number of trials (1 if nothing is random), and each trial
+/// removes <c>NodesGone</c> nodes.
 /// </summary>
 public sealed record WhatIfReport(
     ImmutableArray<ModelWhatIfResult> Models, int Draws, int NodesGone, WhatIfSimulationTotals Median,

@@ -6,15 +6,21 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// </summary>
 internal readonly record struct FetchCandidateRank(int Rank, int Others, int Full)
 {
-    /// <summary>Planner passes to wait: one for others to notice the lost replica, one to hear from them.</summary>
+    /// <summary>
+    /// The number of planner runs after which other nodes' fetches should be known to this node. They need one run to
+    /// notice a lost replica, and their fetch announcements need another to arrive.
+    /// </summary>
     public const int PassesToBeSeen = 2;
 
-    /// <summary>The per-provider or per-country replica limit that lowers this node's rank, or null.</summary>
+    /// <summary>
+    /// The network provider or country of this node, if it already has its allowed share of the replicas; otherwise
+    /// null. Nodes elsewhere are then preferred for the next replica.
+    /// </summary>
     public LocationAtReplicaLimit? Share { get; init; }
 
     /// <summary>
-    /// Number of extra planner passes that this node waits before fetching. Non-zero if higher-ranked nodes would
-    /// spread the replicas better, or if all nodes must first see each other's fetch announcements.
+    /// Number of extra planner runs that this node waits before fetching a slice. The wait lets nodes in better
+    /// locations fetch it first, or gives all nodes time to see each other's fetch announcements.
     /// </summary>
     public int PassesToYield { get; init; }
 

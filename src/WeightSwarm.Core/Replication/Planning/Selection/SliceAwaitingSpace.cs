@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// A slice that needs a replica, has a source, and that this node could store if it had space. No other node has space
-/// for it either. <c>Copies</c> counts the replicas that exist or are being fetched.
+/// An under-replicated model slice that this node could download and store if it had free space. No other node has
+/// space for it either. <c>Copies</c> counts the replicas that exist or are being fetched.
 /// </summary>
 internal sealed record SliceAwaitingSpace(Hash256 Model, int Slice, long Bytes, int Copies)
 {

@@ -13,10 +13,15 @@ internal sealed class UnfinishedCopyReservations
     private readonly SortedDictionary<Hash256, long[]> _unstarted = [];
     private readonly long[] _reserved = new long[(int)RepairUrgency.None];
 
-    /// <summary>The bytes reserved for all started models.</summary>
+    /// <summary>
+    /// The disk space, in bytes, reserved for finishing the models that this node has started to fetch.
+    /// </summary>
     public long ReservedBytes => _reserved.Sum();
 
-    /// <summary>Computes the reservations from the under-replicated slices. Until then, nothing is reserved.</summary>
+    /// <summary>
+    /// Reserves disk space for the under-replicated slices of the models that this node has started to fetch. Nothing
+    /// is reserved before this call.
+    /// </summary>
     public void Collect(List<ReplicaDeficit> deficits)
     {
         foreach (var deficit in deficits.Where(IsOpen))
@@ -28,7 +33,9 @@ internal sealed class UnfinishedCopyReservations
         }
     }
 
-    /// <summary>Returns the bytes that may not be used for a slice, because other models need them.</summary>
+    /// <summary>
+    /// Returns the free space, in bytes, that a slice may not use because it is reserved for finishing other models.
+    /// </summary>
     public long GetReservedBytes(ReplicaDeficit deficit)
     {
         if (deficit.Urgency == RepairUrgency.U0 || !_unstarted.ContainsKey(deficit.Model.ModelId)) return 0;
@@ -37,7 +44,10 @@ internal sealed class UnfinishedCopyReservations
         return bytes;
     }
 
-    /// <summary>Returns false if fetching a slice would start a model that does not fit in unreserved space.</summary>
+    /// <summary>
+    /// Whether there is enough unreserved space to fetch all needed slices of this slice's model. Always true if this
+    /// node has already started on the model, or if the repair has the highest urgency.
+    /// </summary>
     public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
         deficit.Urgency == RepairUrgency.U0 || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
         || freeBytes - GetReservedBytes(deficit) >= missing.Sum();

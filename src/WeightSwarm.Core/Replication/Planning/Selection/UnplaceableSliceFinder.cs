@@ -45,8 +45,9 @@ public sealed class UnplaceableSliceFinder
     }
 
     /// <summary>
-    /// Returns why no node will store a model slice, or null if the slice needs no more replicas, has no source to copy
-    /// from, or can be stored by some node. A fetch that cannot reach any holder does not meet the need.
+    /// Returns why no node will store another replica of a model slice. Returns null if the slice needs no more
+    /// replicas, has no source to copy from, or can be stored by some node. An announced fetch is not counted as a
+    /// future replica if the fetching node cannot connect to any node that has the slice.
     /// </summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model, int slice)
     {
@@ -93,7 +94,10 @@ public sealed class UnplaceableSliceFinder
         return online == ConnectionPaths.None ? all : online;
     }
 
-    /// <summary>Whether a fetch is receiving data, which proves that it has a route, e.g. an unknown LAN.</summary>
+    /// <summary>
+    /// Whether a fetch has recently received data. If so, the fetching node can reach a source, perhaps over a LAN that
+    /// this node does not know about.
+    /// </summary>
     private bool IsProgressing(SliceFetchAnnouncement claim) => claim.ProgressAtMs > claim.StartedMs
         && _nodes.Now.MonotonicMs - claim.ProgressAtMs < _nodes.Timings.ProbeMs * _nodes.Timings.ProbeMisses;
 

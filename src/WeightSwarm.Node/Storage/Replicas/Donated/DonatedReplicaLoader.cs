@@ -54,8 +54,9 @@ internal sealed partial class DonatedReplicaLoader(
         ReloadAsync([model], whileUnloaded: () => { }, stopping);
 
     /// <summary>
-    /// Unloads models, runs an action that may change their records, and loads them again. A model that fails to load
-    /// is no longer advertised, and <c>ReplicaReconciler</c> retries it. Models served in place are left alone.
+    /// Unloads models, runs an action that may change their database records, and loads them again. A model that fails
+    /// to load is no longer advertised, and <c>ReplicaReconciler</c> retries it. Models served from the user's own
+    /// files are not reloaded.
     /// </summary>
     public async Task ReloadAsync(IEnumerable<Hash256> models, Action whileUnloaded, CancellationToken stopping)
     {
@@ -100,7 +101,10 @@ internal sealed partial class DonatedReplicaLoader(
         return false;
     }
 
-    /// <summary>Stops watching a model's unavailable folders, and returns whether it had any.</summary>
+    /// <summary>
+    /// Stops waiting for a model's unavailable folders to come back, and clears their warnings. Returns whether it had
+    /// any such folders.
+    /// </summary>
     public bool ForgetUnavailable(Hash256 model)
     {
         if (!table.Unavailable.TryRemove(model, out var folders)) return false;
@@ -158,7 +162,10 @@ internal sealed partial class DonatedReplicaLoader(
         return null;
     }
 
-    /// <summary>Assigns each slice to a folder, preferring verified, then trashed, suspect and partial data.</summary>
+    /// <summary>
+    /// Builds a model's local replica from its folders, assigning each slice to the folder with the best copy of it.
+    /// From best to worst, a copy is verified, awaiting deletion, possibly corrupt, or partly downloaded.
+    /// </summary>
     private LocalReplica CreateReplica(ValidatedModelMetadata content, List<LoadedReplicaFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.

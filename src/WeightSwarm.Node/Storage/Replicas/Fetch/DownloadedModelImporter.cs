@@ -37,7 +37,7 @@ internal sealed class DownloadedModelImporter(
             await torrents.UnloadAsync(known, stopping);
         }
         if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
-            throw new IOException($"the donation that contains '{request.Folder}' is unavailable");
+            throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         var folder = DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId);
         var key = new LocalModelKey(entry.ModelId, folder);
         // Existing data is replaced with identical bytes, and is not trusted until they are in place.

@@ -31,7 +31,9 @@ internal sealed class LocalReplica(
 
     public Entry Entry => Content.Entry;
 
-    /// <summary>One folder of the owner's own files, or one or more folders in donations.</summary>
+    /// <summary>
+    /// The folders that hold the model: either one folder of the user's own files, or one or more in donated space.
+    /// </summary>
     public ImmutableArray<ReplicaFolder> Folders { get; private set; } = folders;
 
     public bool InPlace => Folders[0].Donation is null;
@@ -39,7 +41,9 @@ internal sealed class LocalReplica(
     /// <summary>The state of the owner's own files when they were hashed; empty for a donated folder.</summary>
     public ImmutableArray<UserFileFingerprint> Files { get; set; } = [];
 
-    /// <summary>Whether a slice has changed folders since the model was added to the engine.</summary>
+    /// <summary>
+    /// Whether the torrent must be added to the BitTorrent engine again because a slice changed folders.
+    /// </summary>
     public bool NeedsReload { get; set; }
 
     /// <summary>When to restart the torrent after a file error, in monotonic milliseconds; null if it runs.</summary>
@@ -51,12 +55,12 @@ internal sealed class LocalReplica(
     /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
     public bool Stopped => RestartAtMs is not null;
 
-    /// <summary>The model's status in the current network.</summary>
+    /// <summary>The model's status in the catalogue of the network that this node now belongs to.</summary>
     public ModelCatalogueState Listing { get; set; }
 
     /// <summary>
-    /// Whether the model is loaded in the BitTorrent engine and reported to the swarm core. Set once, on loading: a
-    /// change reloads the model.
+    /// Whether the model is shared with peers: loaded in the BitTorrent engine and reported to the protocol state
+    /// machine. Set only while the model is being loaded, so changing it requires a reload.
     /// </summary>
     public bool IsShared { get; set; }
 
@@ -66,7 +70,9 @@ internal sealed class LocalReplica(
     /// </summary>
     public BlockedSliceDeletion? BlockedRelease { get; set; }
 
-    /// <summary>The engine's key for the torrent; empty unless the model is shared.</summary>
+    /// <summary>
+    /// The id of the model's torrent in the BitTorrent engine; empty unless the model is shared with peers.
+    /// </summary>
     public string Key { get; set; } = "";
 
     /// <summary>
@@ -142,7 +148,10 @@ internal sealed class LocalReplica(
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
 
-    /// <summary>Whether no fetch is running, no web seed is attached, and the v1 torrent is up to date.</summary>
+    /// <summary>
+    /// Whether the replica has no transfer work pending. No fetch is running, no HTTP source (web seed) is attached,
+    /// and its separate torrent for BitTorrent v1 clients serves exactly the stored slices.
+    /// </summary>
     public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
 
     /// <summary>
@@ -151,7 +160,10 @@ internal sealed class LocalReplica(
     /// </summary>
     public SliceSet Repairing { get; private set; } = SliceSet.Empty;
 
-    /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
+    /// <summary>
+    /// Slices that may already have pieces on disk that this node has no record of. The disk is checked for those
+    /// pieces before such a slice is downloaded.
+    /// </summary>
     public SliceSet Unscanned { get; set; } = SliceSet.Empty;
 
     /// <summary>The slices currently being scanned; null if no scan is running.</summary>
@@ -176,7 +188,8 @@ internal sealed class LocalReplica(
         ? given : SliceSet.Create(given.Slices.Where(slice => GetFolder(slice) == folder));
 
     /// <summary>
-    /// Assigns a slice to another folder. Unless it is stored, its pieces in the old one are forgotten.
+    /// Assigns a slice to another folder. If the slice is missing or still downloading, the pieces already downloaded
+    /// to the old folder are forgotten.
     /// </summary>
     public void SetFolder(int slice, ReplicaFolder folder)
     {
@@ -192,7 +205,9 @@ internal sealed class LocalReplica(
 
     public void AddFolder(ReplicaFolder folder) => Folders = Folders.Add(folder);
 
-    /// <summary>Removes a folder that has only missing slices. It must not be the last one.</summary>
+    /// <summary>
+    /// Removes a folder that stores none of the model's slices. At least one other folder must remain.
+    /// </summary>
     public void RemoveFolder(ReplicaFolder folder)
     {
         Folders = Folders.Remove(folder);
@@ -208,7 +223,7 @@ internal sealed class LocalReplica(
 
     /// <summary>
     /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move can
-    /// write to it. Callers outside the replica loop must hold <see cref="WriteLock"/>.
+    /// write to it. Hold <see cref="WriteLock"/> when calling this from outside the event loop that manages replicas.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
         && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));
@@ -218,8 +233,9 @@ internal sealed class LocalReplica(
         && !GetFolder(slice).Partial.Contains(slice);
 
     /// <summary>
-    /// Whether to serve the model from the owner's own folder, now available again, instead of from donations. True if
-    /// the owner's folder (<paramref name="others"/>) has all of this replica's slices and more.
+    /// Whether the user's own folder of the model, now available again, should replace this copy in donated space. True
+    /// if that folder's slices (<paramref name="others"/>) include all of this copy's and more, and this copy has no
+    /// slices awaiting deletion.
     /// </summary>
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
@@ -260,7 +276,10 @@ internal sealed class LocalReplica(
         Repairing = Repairing.With(slice);
     }
 
-    /// <summary>Turns repairs into ordinary fetches, which continue only while the planner wants them.</summary>
+    /// <summary>
+    /// Treats the re-downloads of corrupt slices as ordinary fetches from now on. Unlike repairs, those stop when the
+    /// replication planner no longer wants the slice.
+    /// </summary>
     public void StopRepairs() => Repairing = SliceSet.Empty;
 
     /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
@@ -280,19 +299,24 @@ internal sealed class LocalReplica(
         _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
     /// <summary>
-    /// Returns the BitTorrent download priority of each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait
-    /// until no slice is awaiting re-verification.
+    /// Returns the BitTorrent download priority of each piece: 1 if its slice is stored or being fetched, otherwise 0.
+    /// Corrupt slices are not downloaded again while any slice is awaiting re-verification.
     /// </summary>
     public byte[] GetPriorities() => MapPieces(slice => slices[slice] is SliceState.Held or SliceState.Flushing
         || slices[slice] == SliceState.Fetching && ShouldRequest(slice) ? (byte)1 : (byte)0);
 
-    /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
+    /// <summary>
+    /// Returns a flag for each piece: whether it is in a complete, verified slice. That includes slices awaiting
+    /// deletion.
+    /// </summary>
     public bool[] GetVerifiedPieces() => LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
 
     /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
 
-    /// <summary>Returns the engine's description of where a torrent of this model is stored.</summary>
+    /// <summary>
+    /// Creates the settings for adding this model's torrent to the BitTorrent engine, such as its folders.
+    /// </summary>
     public TorrentSpec CreateTorrentSpec(OnDiskMetainfo torrent) => new()
     {
         Stored = torrent,

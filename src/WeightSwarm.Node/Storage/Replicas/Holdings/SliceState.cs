@@ -15,6 +15,6 @@ internal enum SliceState
     Held,
     /// <summary>Stored, but no longer advertised because it may be corrupt; awaiting re-verification.</summary>
     Suspect,
-    /// <summary>No longer kept. The data is still on disk and served on request, but not advertised as held.</summary>
+    /// <summary>Awaiting deletion. The data is still on disk and served on request, but no longer advertised.</summary>
     Trash,
 }

@@ -65,7 +65,10 @@ internal sealed partial class StoredSliceTracker(
     public void Withdraw(LocalReplica replica, int slice, string reason) =>
         Withdraw(replica, slice, reason, SliceState.Missing);
 
-    /// <summary>Stops advertising a slice until it is re-verified, so good pieces need no refetching.</summary>
+    /// <summary>
+    /// Marks a slice as possibly corrupt, and stops advertising it until it is verified again. Its data is kept, so
+    /// that intact pieces need not be downloaded again.
+    /// </summary>
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
         Withdraw(replica, slice, reason, SliceState.Suspect);
@@ -73,7 +76,7 @@ internal sealed partial class StoredSliceTracker(
         PublishCapacity();
     }
 
-    /// <summary>Clears the suspect mark of a slice that is intact again.</summary>
+    /// <summary>Clears the "possibly corrupt" mark and the warning of a slice that is intact again.</summary>
     public void ClearSuspect(LocalModelKey key, int slice)
     {
         store.Scrubs.ClearSuspect(key, slice);
@@ -112,7 +115,8 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Measures disk usage again in the donations where fetches stopped, and frees their unused space reservations.
+    /// Frees the disk space that was reserved for fetches that have stopped. First measures the affected donated
+    /// folders again, because partial downloads stay on disk.
     /// </summary>
     public async Task SettleReservationsAsync(CancellationToken stopping)
     {
@@ -137,10 +141,16 @@ internal sealed partial class StoredSliceTracker(
         inbox.Post(new CoreInput.HeldSlicesReported(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
-    /// <summary>Notifies the swarm core that the owner added a model, so its cached slices become replicas.</summary>
+    /// <summary>
+    /// Tells the protocol state machine that the user added a model. Slices of it that were only cached for local
+    /// programs then count as replicas.
+    /// </summary>
     public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
 
-    /// <summary>Reports the end of a cache eviction. If the slice was not deleted, it becomes a replica.</summary>
+    /// <summary>
+    /// Tells the protocol state machine that an attempt to delete a cached slice has ended. If the slice is still
+    /// stored, it is kept and advertised as a replica from now on.
+    /// </summary>
     public void PublishEvictionEnded(Hash256 model, int slice)
     {
         if (table.GetSliceState(model, slice).Held) PublishHeld(table.Models[model]);
@@ -153,7 +163,7 @@ internal sealed partial class StoredSliceTracker(
         if (replica.IsShared) inbox.Post(new CoreInput.TrashedSlicesChanged(replica.Entry.ModelId, replica.Trash));
     }
 
-    /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
+    /// <summary>Tells the protocol state machine that this node no longer stores any slice of a model.</summary>
     public void PublishDropped(Hash256 model, bool isFault = false)
     {
         _away.Remove(model);
@@ -166,8 +176,8 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Replaces the reported set of a model's temporarily unavailable slices with <paramref name="away"/>. Slices that
-    /// leave the set are reported as lost unless they are in <paramref name="held"/>.
+    /// Reports that exactly the slices in <paramref name="away"/> are temporarily unavailable, as on an unplugged disk.
+    /// Any other slice that was unavailable before is reported as lost, unless it is in <paramref name="held"/>.
     /// </summary>
     public async Task PublishAwayAsync(
         Entry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)

@@ -12,8 +12,9 @@ internal static class ModelSymlinkFolders
     private const int NameLength = 16;
 
     /// <summary>
-    /// Creates the link folder and returns its absolute path. The same files always yield the same folder.
-    /// <paramref name="files"/> maps each path in the model to its path on disk, which is empty for an empty file.
+    /// Creates a folder of symbolic links to a model's files, and returns its absolute path. The same files always
+    /// yield the same folder. <paramref name="files"/> maps each path in the model to its path on disk; an empty string
+    /// there creates an empty file instead of a link.
     /// </summary>
     public static string Create(StateFolder state, ImmutableSortedDictionary<string, string> files)
     {
@@ -31,7 +32,10 @@ internal static class ModelSymlinkFolders
         return folder;
     }
 
-    /// <summary>Deletes a link folder, never its targets. Any other folder is left alone.</summary>
+    /// <summary>
+    /// Deletes a generated folder of symbolic links, but not the files that they point to. Does nothing if this class
+    /// did not create the folder.
+    /// </summary>
     public static void Remove(StateFolder state, string folder)
     {
         if (IsLinkFolder(state, folder) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);

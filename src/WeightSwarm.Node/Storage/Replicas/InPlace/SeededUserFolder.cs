@@ -6,9 +6,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Helpers for serving the owner's files in place. A symbolic link under the state folder gives them the torrent's
-/// name, and recorded file metadata (stamps) shows whether they changed since hashing. Neither this code nor the
-/// BitTorrent engine ever writes to them.
+/// Helpers for seeding the user's own model files without copying them. A symbolic link under the state folder makes
+/// their folder appear under the torrent's name. Recorded sizes, timestamps and inode numbers show whether they changed
+/// since hashing. Neither this code nor the BitTorrent engine ever writes to them.
 /// </summary>
 internal static class SeededUserFolder
 {
@@ -76,9 +76,9 @@ internal static class SeededUserFolder
         [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
-    /// Returns a file's new metadata if the change probably left its contents intact; otherwise null. That is the case
-    /// if only the inode number differs, or if the file is named after its hash: programs may touch or redownload such
-    /// files, but never edit them.
+    /// Returns a file's current metadata if that has changed but the contents probably have not; otherwise null. The
+    /// contents are assumed intact if only the inode number differs. They are also assumed intact if the file has the
+    /// same size and is named after its hash: programs may touch or redownload such files, but never edit them.
     /// </summary>
     public static UserFileFingerprint? FindRenewedStamp(string folder, UserFileFingerprint file)
     {
@@ -120,7 +120,9 @@ internal static class SeededUserFolder
 /// </summary>
 internal sealed record FileChange(string Path, string Reason)
 {
-    /// <summary>The file's new metadata if its size is unchanged, so that its contents may be too.</summary>
+    /// <summary>
+    /// The file's current metadata if its size is unchanged, in which case its contents may be intact; otherwise null.
+    /// </summary>
     public UserFileFingerprint? SameSizeStamp { get; init; }
 
     /// <summary>Whether the file is merely unreadable for lack of permission.</summary>

@@ -23,7 +23,10 @@ internal sealed partial class UnrecordedReplicaFinder(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Values compared between passes. Any change starts a search for unrecorded models at once.</summary>
+    /// <summary>
+    /// State that is checked periodically. Any change to it immediately starts a search for models that are on disk but
+    /// not in the database.
+    /// </summary>
     private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -38,7 +41,10 @@ internal sealed partial class UnrecordedReplicaFinder(
         }
     }
 
-    /// <summary>Runs one search, and queues what it finds for the replica loop. Thread-safe.</summary>
+    /// <summary>
+    /// Searches once for models that are on disk but not in the database, and queues them for verification.
+    /// Thread-safe.
+    /// </summary>
     public async Task SearchAsync(CancellationToken cancellation)
     {
         try
