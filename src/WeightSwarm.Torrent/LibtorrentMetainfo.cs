@@ -5,8 +5,9 @@ using static WeightSwarm.Torrent.Interop.NativeCallResults;
 namespace WeightSwarm.Torrent;
 
 /// <summary>
-/// A .torrent file as libtorrent parses it. <c>Key</c> is the one that <see cref="ITorrentEngine.AddAsync"/> returns, a
-/// file's last piece may be shorter than <c>PieceLength</c> bytes, and <c>TotalBytes</c> includes pad files.
+/// A summary of a .torrent file as libtorrent parses it. <c>Key</c> identifies the torrent, as returned by
+/// <see cref="ITorrentEngine.AddAsync"/>. <c>PieceLength</c> is in bytes; a file's last piece may be shorter.
+/// <c>TotalBytes</c> includes pad files.
 /// </summary>
 public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, long TotalBytes);
 

@@ -16,7 +16,8 @@ internal sealed record GossipDependencies(
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {
     /// <summary>
-    /// Whether all peers run in this process, so that reconciliation fingerprints need not be cryptographically secure.
+    /// Whether all peers run in this process and so can be trusted. The hashes used to compare record sets with them
+    /// then need not be cryptographically secure.
     /// </summary>
     public bool TrustsPeers { get; init; }
 

@@ -79,7 +79,10 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>Treats a lease renewal that lists its author's node record as if that record arrived again.</summary>
+    /// <summary>
+    /// Handles a record that extends the lifetime of a peer's earlier records. If these include the peer's description
+    /// of itself, that description is processed as if it had just arrived.
+    /// </summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -118,8 +121,9 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     }
 
     /// <summary>
-    /// Whether a late report that a node is down is disproved by a newer record from that node. If the record is newer
-    /// by more than half a ping interval, a clock is presumed wrong and the report remains valid.
+    /// Whether a report that a node is down is outdated, because the node described itself in a record just afterwards.
+    /// That record must be at most half a ping interval newer than the report. A larger gap suggests a wrong clock, so
+    /// the report remains valid.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&

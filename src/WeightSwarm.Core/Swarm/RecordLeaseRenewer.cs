@@ -7,8 +7,8 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Renews the leases of the records that describe this node and the model slices it stores. Unchanged records are not
-/// republished, but listed in one renewal record, or in several if there are more than 1,024.
+/// Keeps the gossip records that describe this node and its stored model slices from expiring. Instead of republishing
+/// unchanged records, it publishes a renewal record that lists them, or several if there are more than 1,024.
 /// </summary>
 internal sealed class RecordLeaseRenewer(
     NodeId self, GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
@@ -17,7 +17,10 @@ internal sealed class RecordLeaseRenewer(
     private long _renewedMs = long.MinValue;
     private bool _forceRenewal;
 
-    /// <summary>Returns when (monotonic) the oldest lease is due for renewal. All are renewed together.</summary>
+    /// <summary>
+    /// Returns the monotonic time at which this node must next renew its published records so that they do not expire.
+    /// All are renewed together, when the oldest is due.
+    /// </summary>
     public long GetNextDueMs()
     {
         if (_forceRenewal) return long.MinValue;
@@ -25,7 +28,10 @@ internal sealed class RecordLeaseRenewer(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>Schedules a lease renewal for the next tick if peers may have this node's earlier one.</summary>
+    /// <summary>
+    /// Forces this node to publish a new renewal, which extends the lifetime of its records, on the next tick. Does
+    /// nothing unless there is an earlier renewal to replace.
+    /// </summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
 

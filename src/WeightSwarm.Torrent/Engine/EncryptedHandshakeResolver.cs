@@ -46,7 +46,9 @@ internal sealed class EncryptedHandshakeResolver(
         }
     }
 
-    /// <summary>Records that a peer has connected to a torrent's placeholder.</summary>
+    /// <summary>
+    /// Queues a torrent for loading because a peer has connected to its placeholder, a stub with only its info-hashes.
+    /// </summary>
     public void OnPlaceholderReached(RegisteredTorrent torrent, IPEndPoint peer)
     {
         OnNamed(peer.Address);
@@ -56,7 +58,8 @@ internal sealed class EncryptedHandshakeResolver(
     }
 
     /// <summary>
-    /// Loads requested torrents and updates placeholders. Call about once a second, not concurrently.
+    /// Loads the torrents that peers have asked for. Also adds or removes the stub torrents (info-hashes only) that let
+    /// libtorrent identify an unloaded torrent in an encrypted handshake. Call about once a second, not concurrently.
     /// </summary>
     public void Update()
     {

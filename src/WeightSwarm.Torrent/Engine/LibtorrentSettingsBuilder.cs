@@ -40,8 +40,9 @@ internal static class LibtorrentSettingsBuilder
     }
 
     /// <summary>
-    /// Formats the settings of an engine that is bound to an interface, which is null while it is down. The DHT, uTP
-    /// and trackers send from the listen sockets, which libtorrent binds to their interface.
+    /// Formats the libtorrent settings that restrict traffic to one network interface. <paramref name="bound"/> is null
+    /// while that interface is down. Binding the listen sockets also covers the DHT, uTP and trackers, which send from
+    /// those sockets.
     /// </summary>
     public static string FormatBinding(TorrentEngineOptions options, BoundNetworkInterface? bound)
     {
@@ -63,7 +64,9 @@ internal static class LibtorrentSettingsBuilder
 
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
-    /// <summary>Returns the nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.</summary>
+    /// <summary>
+    /// Returns the DHT bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
+    /// </summary>
     public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
         : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
 

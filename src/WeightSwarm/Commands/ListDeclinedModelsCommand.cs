@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>declined</c>: lists this node's decline rules with their numbers.</summary>
+/// <summary><c>declined</c>: lists the numbered rules that say which models this node refuses to store.</summary>
 internal static class ListDeclinedModelsCommand
 {
     internal sealed record Options;

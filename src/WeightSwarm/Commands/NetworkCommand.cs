@@ -83,7 +83,7 @@ internal static class NetworkCommand
         yield return "The new network gets the catalogue and the rules, but no members or curators. Members keep " +
             "their copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
-            yield return $"The curators were " +
+            yield return $"The nodes allowed to add models (curators) were " +
                 $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. " +
                 "To add one " +
                 "again after it has joined: weightswarm network curator add NODE";
@@ -179,7 +179,7 @@ internal static class NetworkCommand
             "overridden by other options, the same rules",
         };
         var yes = NetworkLeaveCommand.CreateYesOption();
-        var command = new Command("create", "Create a network, with this node holding the founder's key")
+        var command = new Command("create", "Create a network; this node keeps the key that controls its rules")
         {
             name, copies, timings, domains, slice, isPrivate, fromCurrent, yes,
         };
@@ -202,13 +202,13 @@ internal static class NetworkCommand
         var yes = NetworkLeaveCommand.CreateYesOption();
         var offer = new Option<string[]>("--offer")
         {
-            Description = "Offer this local model to the new network; may be repeated",
+            Description = "Submit this local model to the new network's catalogue; may be repeated",
             HelpName = "MODEL",
         };
         var at = new Option<string[]>("--at")
         {
-            Description = "Also look for a member at this address or DNS name (default port: 6890); it is stored, " +
-            "and may be repeated",
+            Description = "Also look for a member at this address or DNS name (default port: 6890), and remember " +
+            "it; the option may be repeated",
             HelpName = "HOST:PORT",
         };
         var (all, includePrivate) = OfferModelsCommand.CreateAllOptions("--offer-all");

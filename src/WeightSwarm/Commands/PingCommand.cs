@@ -4,7 +4,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>ping</c>: a health check. It exits with 0 or 1, the only codes that container engines define.</summary>
+/// <summary>
+/// <c>ping</c>: checks that the daemon responds. It exits with 0 or 1, the only exit codes that container engines
+/// define for health checks.
+/// </summary>
 internal static class PingCommand
 {
     private const ulong DefaultSeconds = 5, MaxSeconds = 86_400;

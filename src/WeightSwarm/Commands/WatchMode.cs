@@ -15,7 +15,7 @@ internal static class WatchMode
 
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Binds a read-only command and adds the --watch option.</summary>
+    /// <summary>Sets a read-only command's handler, and adds a --watch option that runs it repeatedly.</summary>
     public static void Bind<TOptions>(
         CommandLine commandLine, Command command, Func<ParseResult, TOptions> options,
         Func<TOptions, CliSession, Task<ExitCode>> run)

@@ -89,7 +89,10 @@ internal static class BandwidthLimitsReport
 
     private static string FormatRate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
 
-    /// <summary>Writes a rule's rate: 0 for unlimited, or null if the rule leaves it to the next rule.</summary>
+    /// <summary>
+    /// Writes a bandwidth rule's rate as JSON: 0 for unlimited, or null if the rule sets none and the next rule
+    /// applies.
+    /// </summary>
     private static void WriteRate(Utf8JsonWriter json, string name, bool isSet, ulong rate)
     {
         if (isSet) json.WriteNumber(name, rate);

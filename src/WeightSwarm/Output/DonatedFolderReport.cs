@@ -60,6 +60,7 @@ internal static class DonatedFolderReport
         }
         text.Table(table);
         if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)
-            text.Fact("Cached", $"{ByteSize.Format(cached)} for programs that load models; not counted as copies");
+            text.Fact("Cached",
+                $"{ByteSize.Format(cached)} fetched on demand for programs that load models; not counted as copies");
     }
 }

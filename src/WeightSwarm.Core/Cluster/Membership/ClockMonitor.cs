@@ -55,7 +55,8 @@ internal sealed class ClockMonitor
 
     /// <summary>
     /// Returns how far most peers' clocks are ahead of the local one, in milliseconds; negative if they are behind.
-    /// Returns 0 within the allowed skew, and after a jump until all peers have had time to report.
+    /// Returns 0 if the difference is within the allowed skew. Also returns 0 after the local clock jumps, until all
+    /// peers have had time to report their clocks again.
     /// </summary>
     public long GetPeersAheadMs(Instant now, TimingProfile timings)
     {

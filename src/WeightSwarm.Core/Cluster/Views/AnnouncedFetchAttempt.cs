@@ -3,9 +3,10 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// One node's attempts to fetch one model slice, as seen by this node. They determine when its fetch announcement times
-/// out. Announcing again or restarting does not reset the timeout; only exceeding its best progress does. Once this
-/// node requires proof, that progress must be proven. Times are this node's monotonic milliseconds.
+/// Tracks another node's announced download of a model slice, to decide when to stop waiting for it. The timeout resets
+/// only when that node exceeds its best progress so far, not when it restarts or announces again. Once this node
+/// demands Merkle proofs of the downloaded data, only proven progress counts. Times are this node's monotonic
+/// milliseconds.
 /// </summary>
 /// <param name="StartedMs">When the current or most recent claim started.</param>
 /// <param name="Best">The highest progress ever reported, in percent.</param>
@@ -26,7 +27,10 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
     /// <summary>The parts of the model slice that the fetching node reports having but has not proven.</summary>
     public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
 
-    /// <summary>Whether the fetch is active, has not failed a proof, and reports progress not yet proven.</summary>
+    /// <summary>
+    /// Whether the fetching node should be challenged to prove newly reported download progress. False if it need not
+    /// prove its progress, has failed a challenge, or has stopped fetching.
+    /// </summary>
     public bool NeedsProof =>
         Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
 
@@ -50,8 +54,8 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
     public AnnouncedFetchAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
 
     /// <summary>
-    /// Starts requiring the fetching node to prove its progress. The first proof is due within half the fetch
-    /// announcement's timeout, or the remaining time if that is less.
+    /// Starts requiring the fetching node to prove that it has the data it reports. The time left until its announced
+    /// fetch times out is cut to at most half of <paramref name="ttlMs"/>.
     /// </summary>
     public AnnouncedFetchAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with

@@ -37,7 +37,10 @@ public static class ByteSize
         return true;
     }
 
-    /// <summary>Parses a size for the control protocol, where sizes are unsigned. The range is the same.</summary>
+    /// <summary>
+    /// Parses a size such as "350MB" into the unsigned type that the daemon's control API uses. The maximum is still
+    /// 2^63 - 1 bytes.
+    /// </summary>
     public static bool TryParseUnsigned(string text, out ulong bytes)
     {
         var parsed = TryParse(text, out var signed);
@@ -52,7 +55,8 @@ public static class ByteSize
     public static string FormatCompact(decimal bytes) => Format(bytes, compact: true);
 
     /// <summary>
-    /// Like <see cref="Format(decimal)"/>, but rounds down, so that a limit of 0 or more can be typed back as printed.
+    /// Formats a non-negative size like <see cref="Format(decimal)"/>, but rounds down. Use it to print a limit, so
+    /// that a user who types the printed value does not exceed the limit.
     /// </summary>
     public static string FormatAtMost(long bytes)
     {

@@ -24,8 +24,8 @@ internal static class GgmlType
     public static bool DiffersInForks(uint type) => type is 41 or 42;
 
     /// <summary>
-    /// Returns a tensor's size in the densest variant of its type. The llama.cpp fork that introduced Q2_0 writes one
-    /// scale per 128 elements instead of 64.
+    /// Returns the smallest valid size of a tensor, in bytes. This is less than the standard size only for type Q2_0,
+    /// for which one llama.cpp fork stores a scale factor per 128 elements instead of per 64.
     /// </summary>
     public static UInt128 GetMinBytes(uint type, long elements, UInt128 bytes) =>
         type == 42 ? (UInt128)(ulong)elements / 128 * 34 : bytes;

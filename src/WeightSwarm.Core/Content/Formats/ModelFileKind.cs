@@ -17,7 +17,7 @@ public enum ModelFileKind
     Config,
     /// <summary>A zip archive that may contain pickles, as written by PyTorch, Keras and NumPy.</summary>
     Archive,
-    /// <summary>A bare pickle.</summary>
+    /// <summary>A Python pickle file that is not inside an archive.</summary>
     Pickle,
     /// <summary>A file that loaders would treat as a pickle but that lacks the header of protocol 2 or newer.</summary>
     PossiblePickle,
@@ -72,8 +72,9 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
-    /// Whether a file contains text although its name is used only for weights (not .pt or most .bin names). Takes the
-    /// relative path and the first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or the whole file if shorter.
+    /// Whether a file that is named like binary weights contains text instead. Names that text files also use (.pt and
+    /// most .bin names) never match. Takes the relative path and the first <see cref="FileTypeSniffer.HeadBytes"/>
+    /// bytes, or the whole file if shorter.
     /// </summary>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
@@ -85,7 +86,10 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the path names a config, tokenizer or Python file, which must not be an error page.</summary>
+    /// <summary>
+    /// Whether the path names a config, tokenizer or Python file. Such files are checked in case a failed download
+    /// saved a server's error page in their place.
+    /// </summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

@@ -20,7 +20,9 @@ public abstract class StreamingFileParser(string file, int maxItemBytes, long st
     /// <summary>File offset of the next byte to feed.</summary>
     public long Offset => Position + _bufferedCount;
 
-    /// <summary>File offset of the window passed to <see cref="Consume"/>.</summary>
+    /// <summary>
+    /// File offset of the first unparsed byte, where the data passed to <see cref="Consume"/> starts.
+    /// </summary>
     protected long Position { get; private set; } = start;
 
     /// <summary>Supplies the bytes at <see cref="Offset"/>. Does nothing once parsing is done.</summary>
@@ -47,7 +49,10 @@ public abstract class StreamingFileParser(string file, int maxItemBytes, long st
         _buffer = [];
     }
 
-    /// <summary>Parses from the start of the window. Returns the bytes consumed, or 0 if more are needed.</summary>
+    /// <summary>
+    /// Parses the next item from the unparsed bytes in <paramref name="window"/>. Returns the number of bytes consumed,
+    /// or 0 if more are needed.
+    /// </summary>
     protected abstract int Consume(ReadOnlySpan<byte> window, bool isLast);
 
     /// <summary>Called if the file ends before <see cref="Complete"/>. Fails by default.</summary>

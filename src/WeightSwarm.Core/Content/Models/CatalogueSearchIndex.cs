@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// An immutable index that selects the few entries which <see cref="CatalogueFuzzySearch"/> must examine. It stores
-/// eight bytes per term: a word of a name, the start of a hash, or the name of a source or related model. A collision
-/// only adds a candidate.
+/// An immutable index that speeds up <see cref="CatalogueFuzzySearch"/> by narrowing the model catalogue to a few
+/// candidates. It indexes the words in model names, hash prefixes, and the names of sources and related models. Each
+/// term is hashed and takes eight bytes; a hash collision only adds a candidate.
 /// </summary>
 public sealed class CatalogueSearchIndex
 {
@@ -26,7 +26,7 @@ public sealed class CatalogueSearchIndex
     public ImmutableArray<Entry> Find(string text, out CatalogueMatchKind by) =>
         CatalogueFuzzySearch.Find(text, ListCandidates(text), out by);
 
-    /// <summary>Lists the entries that may match, in their original order.</summary>
+    /// <summary>Lists the catalogue entries that may match the search text, in their original order.</summary>
     internal List<Entry> ListCandidates(string text)
     {
         text = CatalogueFuzzySearch.ExtractInfoHash(text.Trim());

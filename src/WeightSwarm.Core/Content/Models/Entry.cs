@@ -8,11 +8,13 @@ public sealed record Entry
 {
     /// <summary>The model's id everywhere: the v2 info-hash, which identifies the content and its layout.</summary>
     public required Hash256 ModelId { get; init; }
-    /// <summary>ORG/MODEL.</summary>
+    /// <summary>The model's name, in the form ORG/MODEL.</summary>
     public required string Model { get; init; }
     /// <summary>The model's Git commit id, or a revision name derived from its content.</summary>
     public required string Revision { get; init; }
-    /// <summary>Whether the model has all the files of its commit or a selection, as stated when added.</summary>
+    /// <summary>
+    /// Whether the model includes every file of its Git commit or only some, as declared when it was added.
+    /// </summary>
     public GitCommitFileCoverage Extent { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
@@ -22,9 +24,9 @@ public sealed record Entry
 
     /// <summary>The v1 info-hash, 20 bytes.</summary>
     public required ImmutableArray<byte> InfoHashV1 { get; init; }
-    /// <summary>SHA-256 of the manifest as served.</summary>
+    /// <summary>SHA-256 of the model's manifest (its file list), over the exact bytes sent to peers.</summary>
     public required Hash256 ManifestHash { get; init; }
-    /// <summary>SHA-256 of the .torrent as served.</summary>
+    /// <summary>SHA-256 of the model's .torrent file, over the exact bytes sent to peers.</summary>
     public required Hash256 MetainfoHash { get; init; }
     /// <summary>Size of the .torrent in bytes.</summary>
     public required long MetainfoBytes { get; init; }
@@ -34,11 +36,11 @@ public sealed record Entry
     public required int Pieces { get; init; }
     /// <summary>Number of torrent pieces per model slice (unit of replication). The last may have fewer.</summary>
     public required int PiecesPerSlice { get; init; }
-    /// <summary>File bytes, padding excluded.</summary>
+    /// <summary>Total size of the model's files in bytes, excluding the torrent's padding.</summary>
     public required long Bytes { get; init; }
     /// <summary>Number of files.</summary>
     public required int Files { get; init; }
-    /// <summary>SPDX identifier or LicenseRef-….</summary>
+    /// <summary>The model's licence: an SPDX identifier, or LicenseRef-… for a licence that has none.</summary>
     public required string Licence { get; init; }
     /// <summary>Where the model came from, as text or a URI; may be empty.</summary>
     public string Source { get; init; } = "";
@@ -48,7 +50,7 @@ public sealed record Entry
     /// </summary>
     public string Origin { get; init; } = "";
     /// <summary>
-    /// SHA-256 of the commit proof that binds the files to the revision, or null if there is none. See
+    /// SHA-256 of the proof that the model's files match their Git commit, or null if there is no such proof. See
     /// <see cref="Provenance.GitCommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }

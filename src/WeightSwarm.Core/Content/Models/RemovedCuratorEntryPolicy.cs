@@ -1,9 +1,15 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Decides which entries the founder re-signs after revoking a key's right to add models.</summary>
+/// <summary>
+/// Decides which catalogue entries to keep when the key that signed them loses its right to add models. The network's
+/// founder keeps an entry by signing it again.
+/// </summary>
 public static class RemovedCuratorEntryPolicy
 {
-    /// <summary>Returns the entry or withdrawal for the network's founder to re-sign, or null to drop it.</summary>
+    /// <summary>
+    /// Decides what happens to a catalogue entry that was signed by a revoked key. Returns the version that the
+    /// network's founder should sign in its place, or null to drop it.
+    /// </summary>
     /// <param name="entry">The curator's entry.</param>
     /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>

@@ -17,8 +17,9 @@ internal sealed class AuthorRateLimiter
     private TokenBucket _unknownAuthors;
 
     /// <summary>
-    /// Whether a record, not yet validated, is within its author's rate limit. Records over the limit are dropped and
-    /// arrive later through reconciliation. <paramref name="known"/> is true if the author has a node record.
+    /// Whether a gossip record, not yet validated, is within its author's rate limit. Records over the limit are
+    /// dropped, and fetched again in a later sync with a peer. <paramref name="known"/> is true if this node has the
+    /// record in which the author describes itself.
     /// </summary>
     public bool Allows(Record record, bool known, GossipRateLimits limits, long nowMs)
     {

@@ -7,7 +7,10 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <summary>The reconciliation state for one peer. Times are monotonic.</summary>
 internal sealed class PeerReconcileState
 {
-    /// <summary>The reconciler for the records shared with every peer; created on first use.</summary>
+    /// <summary>
+    /// Synchronises the records that all nodes keep, whichever catalogue shards they subscribe to. Created on first
+    /// use.
+    /// </summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
@@ -50,13 +53,16 @@ internal sealed class PeerReconcileState
     }
 
     /// <summary>
-    /// Schedules another reconciliation soon. It catches the records that arrive after a new stream's first
-    /// reconciliation, but before the peer becomes a gossip neighbour.
+    /// Schedules another record sync with this peer soon. A newly connected peer is sent new records only once it
+    /// becomes a gossip neighbour, so records can be missed between the first sync and that moment.
     /// </summary>
     public void RepeatSoon(TimingProfile timings, Instant now) =>
         (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);
 
-    /// <summary>Marks the next reconciliation as waiting for its turn, unless it already is.</summary>
+    /// <summary>
+    /// Records when the next sync with this peer began waiting for a sync with another peer to finish. Does nothing if
+    /// it is already waiting.
+    /// </summary>
     public void Wait(Instant now)
     {
         if (WaitingSinceMs == long.MaxValue) WaitingSinceMs = now.MonotonicMs;

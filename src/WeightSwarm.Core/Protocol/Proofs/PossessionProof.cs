@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>A leaf and its Merkle proof.</summary>
+/// <summary>One block of a file (a Merkle leaf), with the hashes that link it to the file's Merkle root.</summary>
 /// <param name="Block">The leaf's bytes: 16 KiB, or fewer at the end of a file.</param>
 /// <param name="Uncles">BEP 52 uncle hashes, lowest first, up to the file's pieces root.</param>
 public sealed record MerkleLeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<Hash256> Uncles);
@@ -16,8 +16,9 @@ public sealed record MerkleLeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<
 public static class PossessionProof
 {
     /// <summary>
-    /// Creates the proof for a leaf from the complete piece that contains it, whose length is given by
-    /// <see cref="Metainfo.GetPieceBytes"/>. The metainfo must include the piece layers.
+    /// Creates the Merkle proof for one 16 KiB block of a file. <paramref name="piece"/> is the complete torrent piece
+    /// that contains the block; see <see cref="Metainfo.GetPieceBytes"/> for its length. The metainfo must include the
+    /// piece hashes (BEP 52 piece layers).
     /// </summary>
     public static MerkleLeafProof Prove(
         Metainfo metainfo, SliceMerkleLeafMap layout, MerkleLeafPosition place, ReadOnlyMemory<byte> piece)
@@ -38,11 +39,14 @@ public static class PossessionProof
         return new MerkleLeafProof(block, below.AddRange(above));
     }
 
-    /// <summary>Returns null if every selected leaf is proven, in order; otherwise describes the fault.</summary>
+    /// <summary>
+    /// Checks that there is a valid Merkle proof for every challenged block, in the order requested. Returns null if
+    /// so, otherwise a description of the fault.
+    /// </summary>
     public static string? FindFault(
         SliceMerkleLeafMap layout, IReadOnlyList<MerkleLeafPosition> drawn, IReadOnlyList<MerkleLeafProof> proofs)
     {
-        if (drawn.Count == 0) return "the slice has no leaves to prove";
+        if (drawn.Count == 0) return "the slice has no data blocks to prove possession of";
         if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} leaves, not {drawn.Count}";
         for (var i = 0; i < drawn.Count; i++)
             if (FindFault(layout, drawn[i], proofs[i]) is { } fault)

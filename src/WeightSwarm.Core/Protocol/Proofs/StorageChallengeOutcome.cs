@@ -3,7 +3,9 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>The outcome of challenging a node to prove that it stores a model slice.</summary>
 public enum StorageChallengeOutcome
 {
-    /// <summary>The peer proved the selected Merkle leaves and confirmed that it stores the model slice.</summary>
+    /// <summary>
+    /// The peer sent the requested blocks with valid Merkle proofs, and confirmed that it stores the model slice.
+    /// </summary>
     Proven,
     /// <summary>The peer answered with wrong bytes.</summary>
     Failed,

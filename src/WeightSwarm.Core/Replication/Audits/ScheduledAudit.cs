@@ -18,8 +18,9 @@ internal enum AuditCause
 }
 
 /// <summary>
-/// A pending audit of one replica, due at a monotonic time. <c>Leaves</c> is the number of Merkle leaves per challenge,
-/// <c>Challenges</c> counts those still to pass, and <c>Tries</c> counts attempts without a clear answer.
+/// A scheduled check that another node really stores a replica, due at a monotonic time. <c>Leaves</c> is the number of
+/// 16 KiB blocks that each challenge asks for. <c>Challenges</c> is the number of challenges that the node must still
+/// pass, and <c>Tries</c> counts attempts without a clear answer.
 /// </summary>
 internal sealed record ScheduledAudit(
     ReplicaKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);

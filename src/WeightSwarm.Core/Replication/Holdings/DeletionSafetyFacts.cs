@@ -29,19 +29,25 @@ internal sealed record DeletionSafetyFacts
     /// other replicas.
     /// </summary>
     public bool DeadlinePassed { get; init; }
-    /// <summary>Replicas that must remain when freeing space for another model; null to require the target.</summary>
+    /// <summary>
+    /// The number of replicas that must remain on other nodes if this one is deleted to make space for another model;
+    /// null to require the model's target number.
+    /// </summary>
     public int? CopiesToLeave { get; init; }
     /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
     public int Neighbours { get; init; }
-    /// <summary>Whether this node may announce one more planned deletion of a model slice.</summary>
+    /// <summary>
+    /// Whether this node is below its limit on pending replica deletions, and so may announce another.
+    /// </summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>
-    /// Returns the number of replicas that must exist elsewhere before this one is deleted: the target, plus a safety
-    /// margin when deleting a surplus replica, unless <see cref="IsFragment"/> is set.
+    /// Returns the number of replicas that must exist elsewhere before this one is deleted; normally the model's
+    /// target. Deleting a surplus replica requires a safety margin on top, unless <see cref="IsFragment"/> is set. When
+    /// making space for another model, <see cref="CopiesToLeave"/> overrides the target.
     /// </summary>
     public int GetRequiredReplicas(SliceDeletionReason reason) =>
         reason == SliceDeletionReason.MakeRoom ? CopiesToLeave ?? Target

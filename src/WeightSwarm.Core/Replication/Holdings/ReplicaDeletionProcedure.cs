@@ -10,7 +10,10 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal enum ReplicaDeletionAction
 {
     None,
-    /// <summary>Announce the intent to delete the replica, with a timestamp that decides who goes first.</summary>
+    /// <summary>
+    /// Tell other nodes that this node plans to delete its replica. If several nodes plan to, the earliest announcement
+    /// has priority.
+    /// </summary>
     Announce,
     /// <summary>Ask the nodes in <see cref="ReplicaDeletionAttempt.Challenged"/> to prove their replicas.</summary>
     Challenge,
@@ -78,10 +81,10 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>
-    /// Greedily counts nodes in distinct failure domains, in the given order. A node with no known domain conflicts
-    /// with no other. New nodes that are not yet trusted come last and count for at most a third of the target (rounded
-    /// down), because one operator may control them all. The planner exceeds that limit when nodes are scarce; a
-    /// deletion never does.
+    /// Counts independent replicas: takes the nodes in order, and skips each that shares a known failure domain with
+    /// one already counted. Nodes that are new or have failed too many audits are taken last. They count for at most a
+    /// third of the target (rounded down), because one operator may control them all. Placement relaxes that limit when
+    /// nodes are scarce, but deletion never does.
     /// </summary>
     public static int CountIndependent(IEnumerable<OtherSliceHolder> holders, int target)
     {
@@ -107,8 +110,8 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
 
     /// <summary>
-    /// Counts replicas in distinct failure domains on nodes that could prove they store them and do not intend to
-    /// delete them.
+    /// Counts the replicas that this node could rely on if it deleted its own: those on online nodes that do not plan
+    /// to delete theirs. Replicas that share a failure domain count once.
     /// </summary>
     public static int CountAvailable(DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);

@@ -6,14 +6,16 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Decides which model slices this node fetches and keeps. It never decides for other nodes. <para> Each pass
-/// recomputes every replica shortage from the current network view, so a missed change does no harm. The only state is
-/// when each shortage was first seen, which turns a rank into a due time, and the budget for completing partial copies.
-/// A pass counts every slice's replicas once (<see cref="SliceReplicaCounter"/>), ranks this node for those that need
-/// more (<see cref="PlacementOrder"/>), and gives an action and a reason for each. The same view, local input, time and
-/// state produce the same plan. </para>
-/// <para> After a Take action, the caller announces the fetch to other nodes and lists the slice in
-/// <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe. </para>
+/// Decides which model slices this node fetches and keeps. It never decides for other nodes.
+/// <para>Each pass starts afresh from the current view of the network, so a missed change does no harm. It counts every
+/// slice's replicas once (<see cref="SliceReplicaCounter"/>). For each slice that has too few, it finds this node's
+/// place in the queue of nodes that could fetch it (<see cref="PlacementOrder"/>), and returns an action and a
+/// reason.</para>
+/// <para>Only two things are kept between passes: when each shortage was first seen, which is when this node's wait
+/// starts, and the budget for completing partial copies. The same view, local input, time and state produce the same
+/// plan.</para>
+/// <para>When the plan says to fetch a slice (<c>Take</c>), the caller announces the fetch to other nodes and lists the
+/// slice in <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe.</para>
 /// </summary>
 internal sealed class ReplicationPlanner
 {
@@ -23,7 +25,10 @@ internal sealed class ReplicationPlanner
     /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
 
-    /// <summary>Runs one pass. <paramref name="now"/> must use the same clock as the view's offline times.</summary>
+    /// <summary>
+    /// Plans which model slices this node fetches and keeps. <paramref name="now"/> must come from the same clock as
+    /// the times in <paramref name="view"/> at which nodes went offline.
+    /// </summary>
     public ReplicationPlan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
         new PlannerPass(view, own, _consolidator, now).Run(ref _firstSeen);
 }

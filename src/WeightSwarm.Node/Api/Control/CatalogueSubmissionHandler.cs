@@ -19,7 +19,10 @@ internal sealed class CatalogueSubmissionHandler(
     NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica,
     SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable table, Clock clock)
 {
-    /// <summary>Queues the selected models for submission, and lists them with the other eligible ones.</summary>
+    /// <summary>
+    /// Queues the selected local models for submission to the network's catalogue. The reply lists them, and the other
+    /// local models that could be submitted.
+    /// </summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {

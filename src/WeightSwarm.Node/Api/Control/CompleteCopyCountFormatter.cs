@@ -2,10 +2,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Says how many of a model's copies one node holds completely, for the CLI and the dashboard.</summary>
+/// <summary>
+/// Describes how many of a model's copies are each stored on a single node rather than spread over several, for the CLI
+/// and the dashboard.
+/// </summary>
 public static class CompleteCopyCountFormatter
 {
-    /// <summary>Describes a model that has at least one copy, as a clause in lower case.</summary>
+    /// <summary>
+    /// Returns a lower-case clause that says how many of a model's copies are each stored on a single node. The model
+    /// must have at least one copy.
+    /// </summary>
     public static string Describe(ModelHealth model) =>
         model.Whole == 0 ? "no copy is whole: the parts are spread over several nodes"
         : model.Whole < model.Counted

@@ -6,7 +6,8 @@ namespace WeightSwarm.Node.Api.Control;
 public static class LastCopyNoticeFormatter
 {
     /// <summary>
-    /// Formats a sentence such as "Yours is the last copy of 2 of them."; empty if there are enough other copies.
+    /// Formats a sentence that says for how many models this node has the last copy or one of the last two. Returns an
+    /// empty string if there are no such models.
     /// </summary>
     public static string Format(StatusReply reply)
     {

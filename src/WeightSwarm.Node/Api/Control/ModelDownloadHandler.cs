@@ -39,7 +39,10 @@ internal sealed class ModelDownloadHandler(
         return info;
     }
 
-    /// <summary>Returns once the model is added. Cancelling the call does not stop the job.</summary>
+    /// <summary>
+    /// Downloads a model from Hugging Face or a torrent, and returns once it is added. Cancelling the call does not
+    /// stop the download job.
+    /// </summary>
     public async Task AddAsync(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {

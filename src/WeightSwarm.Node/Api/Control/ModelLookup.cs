@@ -24,9 +24,9 @@ internal static class ModelLookup
     }
 
     /// <summary>
-    /// Finds a model in the catalogue or among this node's local models. <paramref name="swarm"/> is null without a
-    /// network. With <paramref name="prefersCatalogue"/>, prefers a catalogued model to an unlisted one, and a whole
-    /// commit to a subset of its files.
+    /// Finds a model by name, in the catalogue or on this node. <paramref name="swarm"/> is null if the node has no
+    /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
+    /// over local ones, and models with all files of their Git commit over those with only some.
     /// </summary>
     public static Entry FindEntry(SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {

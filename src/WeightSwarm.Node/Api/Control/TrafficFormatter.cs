@@ -5,7 +5,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Formats monthly and relayed traffic for the CLI and the dashboard.</summary>
 public static class TrafficFormatter
 {
-    /// <summary>The phase that a restore reports first if it starts while the monthly cap is reached.</summary>
+    /// <summary>
+    /// The progress phase with which a restore reports, at its start, that the monthly traffic cap has been reached.
+    /// </summary>
     public const string OverCapPhase = "over-cap";
 
     /// <summary>Formats this month's total: "12 GB transferred, cap 1 TB".</summary>
@@ -13,7 +15,10 @@ public static class TrafficFormatter
         $"{ByteSize.FormatCompact(month.Bytes)} transferred, "
         + (month.CapBytes == 0 ? "no cap" : $"cap {ByteSize.FormatCompact(month.CapBytes)}");
 
-    /// <summary>Formats the relay's activity; null if it is not offered and has relayed nothing this month.</summary>
+    /// <summary>
+    /// Describes the traffic that this node relays for other nodes; null if relaying is off and nothing was relayed
+    /// this month.
+    /// </summary>
     public static string? FormatRelay(RelayInfo? relay)
     {
         if (relay is null or { Offered: false, Circuits: 0, MonthBytes: 0 }) return null;

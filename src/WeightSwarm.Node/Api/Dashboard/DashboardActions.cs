@@ -54,7 +54,7 @@ internal sealed class DashboardActions(
         MapAction(app, "allow", models.AllowAsync);
     }
 
-    /// <summary>Maps an action that leads back to the overview.</summary>
+    /// <summary>Registers a form's POST route, which redirects to the overview page on success.</summary>
     private static void MapChange(WebApplication app, string name, Func<FormValues, CancellationToken, Task> work) =>
         MapAction(app, name, async (form, cancellation) =>
         {
@@ -62,7 +62,10 @@ internal sealed class DashboardActions(
             return DashboardActionResult.Overview;
         });
 
-    /// <summary>Maps an action. After an error, <paramref name="retry"/> shows the form as it was filled in.</summary>
+    /// <summary>
+    /// Registers a form's POST route under /do/. After an error, <paramref name="retry"/> shows the form again as it
+    /// was filled in.
+    /// </summary>
     private static void MapAction(
         WebApplication app, string name, FormHandler<DashboardActionResult> work,
         FormHandler<DashboardPage>? retry = null) =>

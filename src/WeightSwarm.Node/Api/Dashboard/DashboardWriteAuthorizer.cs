@@ -7,8 +7,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>
-/// Guards every route that is not read with GET or HEAD: only a signed-in user may call it, and only with a form on
-/// this dashboard (against cross-site request forgery).
+/// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
+/// cross-site request forgery, from a form on this dashboard.
 /// </summary>
 internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator pass) : IHttpRouteProvider
 {

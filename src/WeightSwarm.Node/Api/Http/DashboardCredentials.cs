@@ -146,6 +146,7 @@ internal sealed partial class DashboardCredentials(
         }
     }
 
-    [LoggerMessage(2912, LogLevel.Error, "The remote dashboard is closed until this is fixed and reloaded: {Problem}")]
+    [LoggerMessage(2912, LogLevel.Error,
+        "Remote dashboard sign-in is disabled until the password file is fixed and reloaded: {Problem}")]
     private partial void LogPasswordFileRejected(string problem);
 }

@@ -10,8 +10,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Publishes catalogue entries or proposals for the local models that the owner wants in the catalogue. Recomputes the
-/// <see cref="CatalogueSubmissionPlan"/> periodically and whenever the catalogue changes.
+/// Submits the local models that the owner chose to the network's catalogue. Adds them directly if this node is allowed
+/// to, and otherwise asks for approval. Recomputes the <see cref="CatalogueSubmissionPlan"/> periodically and whenever
+/// the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own,

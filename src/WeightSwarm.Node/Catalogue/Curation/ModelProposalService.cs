@@ -9,13 +9,16 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Handles models that members propose to a curator (a key allowed to add models).</summary>
+/// <summary>
+/// Handles proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
+/// </summary>
 internal sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
     /// <summary>
-    /// Queues a proposal for a local model. The caller holds <see cref="NetworkMembershipService.LockAsync"/>.
+    /// Queues a request for approval to add a local model to the catalogue. The caller must hold
+    /// <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
     public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
         await inbox.QueryNetworkAsync(
@@ -23,7 +26,8 @@ internal sealed class ModelProposalService(
         cancellation);
 
     /// <summary>
-    /// Throws if this node has its maximum number of pending proposals. Called before a model is downloaded or read.
+    /// Throws if this node has reached its limit on models that await approval for the catalogue. Called before a model
+    /// is downloaded or read.
     /// </summary>
     public async Task CheckProposalLimitAsync(CancellationToken cancellation)
     {
@@ -32,12 +36,14 @@ internal sealed class ModelProposalService(
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new ControlException(
                 CommandExitCode.Refused, "too-many-proposals",
-                $"this node has {open} proposals that no curator has accepted yet, and the limit is " +
+                $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted (`weightswarm proposals` lists " +
                 $"them)");
     }
 
-    /// <summary>Catalogues a proposed model after checking the proposer's manifest and .torrent.</summary>
+    /// <summary>
+    /// Approves a member's request to add a model to the catalogue, after checking the model's manifest and .torrent.
+    /// </summary>
     /// <exception cref="ControlException">The proposal does not exist, this node may not accept it, it exceeds the
     /// budget, or its content is unavailable or does not match.</exception>
     public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
@@ -63,7 +69,7 @@ internal sealed class ModelProposalService(
         await catalogue.WriteAsync(key, entry, cancellation);
     }
 
-    /// <summary>Rejects a proposed model and publishes the reason for its proposers.</summary>
+    /// <summary>Rejects the requests to add a model to the catalogue, and publishes the reason.</summary>
     /// <exception cref="ControlException">The proposal does not exist, or this node may not reject it.</exception>
     public async Task RejectAsync(string model, string reason, CancellationToken cancellation)
     {

@@ -37,8 +37,9 @@ internal sealed class PieceRequestQueue
     }
 
     /// <summary>
-    /// Returns the pieces to prioritise, most urgent first. Pieces that only earlier calls returned are appended,
-    /// because their expired deadlines would otherwise keep them first in the BitTorrent engine's queue.
+    /// Returns the torrent pieces to download first, most urgent first. Pieces that were prioritised earlier but that
+    /// no reader needs now come last. If they were left out, their expired deadlines would keep them at the front of
+    /// the BitTorrent engine's queue.
     /// </summary>
     /// <param name="isPending">Whether a piece is being fetched and has not arrived.</param>
     public IReadOnlyList<int> GetOrder(Func<int, bool> isPending)

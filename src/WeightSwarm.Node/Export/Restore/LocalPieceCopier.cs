@@ -25,7 +25,7 @@ internal sealed class LocalPieceCopier(
     private readonly List<int> _missing = [];
     private long _doneBytes;
 
-    /// <summary>Copies the pieces that are not staged yet. Call it once.</summary>
+    /// <summary>Copies the local pieces that the restore's staging folder still lacks. Call it once.</summary>
     /// <exception cref="ControlException">The target volume is full or faulty.</exception>
     public async Task<LocalCopyResult> CopyAsync(CancellationToken cancellation)
     {

@@ -44,7 +44,10 @@ internal sealed record RestoreJob(
 internal sealed record RestoreOutcome(
     int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
-    /// <summary>The result of checking the files against their Git commit; null if there is no commit proof.</summary>
+    /// <summary>
+    /// The result of checking that the files match their Git commit; null if the model was added without the data
+    /// needed for that check.
+    /// </summary>
     public CommitProofResult? Proof { get; init; }
 }
 
@@ -91,7 +94,10 @@ internal sealed class ModelRestorer(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation) =>
         RunUntilStoppedAsync(request.Entry, token => RunAsync(request, report, token), cancellation);
 
-    /// <summary>Gets a model's metadata and commit proof for a restore in which the CLI writes the files.</summary>
+    /// <summary>
+    /// Gets a model's metadata, and checks the proof that its files match their Git commit. Used for restores in which
+    /// the CLI, not the daemon, writes the files.
+    /// </summary>
     /// <exception cref="ControlException">The metadata is unavailable.</exception>
     public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
         Entry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
@@ -181,8 +187,8 @@ internal sealed class ModelRestorer(
     }
 
     /// <summary>
-    /// Checks files that have already been hashed against the model's Git commit; returns null if it has no commit
-    /// proof.
+    /// Checks files that have already been hashed against the model's Git commit. Returns null if the model was added
+    /// without the data needed for that check.
     /// </summary>
     private async Task<CommitProofResult?> CheckCommitProofAsync(
         ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)

@@ -39,7 +39,10 @@ internal sealed class StagedPieceWriter(
         }
     }
 
-    /// <summary>Hashes the data of an earlier run that left no record of its pieces.</summary>
+    /// <summary>
+    /// Finds the intact pieces in the staging folder by hashing them. Used when an interrupted restore did not record
+    /// which pieces it had written.
+    /// </summary>
     private void HashStaged(bool[] staged, CancellationToken cancellation)
     {
         var folder = new LocalPieceSource(Root, ModelDiskLayout.CreateUncut(_metainfo));

@@ -12,7 +12,10 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore store, LiveSettings settings)
 {
-    /// <summary>Checks each scanned file against the requesting user (null for the daemon's own downloads).</summary>
+    /// <summary>
+    /// Throws if a scanned file is one of the daemon's secrets or cannot be read by the requesting user.
+    /// <paramref name="caller"/> is null for the daemon's own downloads.
+    /// </summary>
     /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
     internal void Check(FolderScanResult scan, UnixUser? caller)
     {

@@ -24,8 +24,8 @@ internal sealed class KnownPrivateModelCheck(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Checks each model; null models are skipped. Without a token a private repository looks deleted, so Hugging Face
-    /// is then queried only for the models that need a licence.
+    /// Checks whether each model is private; null models are skipped. Without an access token, Hugging Face reports
+    /// private and deleted repositories alike, so it is then queried only to look up missing licences.
     /// </summary>
     public async Task<ModelPrivacyResult[]> CheckAsync(
         IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,

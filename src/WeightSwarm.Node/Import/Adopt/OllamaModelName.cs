@@ -22,8 +22,8 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
     public string ManifestPath => $"manifests/{Host}/{Namespace}/{Model}/{Tag}";
 
     /// <summary>
-    /// The catalogue's ORG/MODEL; empty if it would be invalid. Models in Ollama's own registry get an ORG that cannot
-    /// clash with Hugging Face.
+    /// The name under which the model is catalogued, as ORG/MODEL; empty if that name would be invalid. For models in
+    /// Ollama's own registry, ORG is "ollama" or "ollama.NAMESPACE", to keep them apart from Hugging Face models.
     /// </summary>
     public string CatalogueName => ModelName.Parse(
         $"{(!IsInDefaultRegistry ? Namespace : Namespace == Library ? "ollama" : $"ollama.{Namespace}")}/{Model}",

@@ -38,7 +38,7 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
                 "rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
-                CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
+                CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in a local donated folder");
         var folder = ModelSymlinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal));
         try

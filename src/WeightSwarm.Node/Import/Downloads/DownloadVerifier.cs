@@ -30,7 +30,7 @@ internal sealed class DownloadVerifier(ImportHashCache ingest, ImportHashCacheKe
         return id == file.GitId ? null : $"its git hash is {id}, not {file.GitId}";
     }
 
-    /// <summary>Flushes the hash journal.</summary>
+    /// <summary>Writes the torrent hashes computed so far to the hash cache on disk.</summary>
     public void Dispose() => _journal.Flush();
 
     private async Task<Hash256> HashAsync(HuggingFaceFile file, string path, CancellationToken cancellation)

@@ -47,7 +47,7 @@ internal sealed record HuggingFaceAddPlan(
         // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
         var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
         if (modelFiles.Length < model.Files.Length)
-            notes.Add("left out by default: " + FormatNames(model.Files.Except(modelFiles)));
+            notes.Add("files left out by default: " + FormatNames(model.Files.Except(modelFiles)));
         var wanted = SelectFiles(request, choice, modelFiles);
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
@@ -60,7 +60,7 @@ internal sealed record HuggingFaceAddPlan(
         if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
             notes.Add($"warning: Hugging Face says {listed}, but --licence says {given}; the catalogue uses --licence");
         if (given.Length == 0 && model.FileLicence is not null)
-            notes.Add($"the model card names no licence; the licence file is {listed}");
+            notes.Add($"the model card names no licence; the licence file was recognised as {listed}");
         if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
             notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)

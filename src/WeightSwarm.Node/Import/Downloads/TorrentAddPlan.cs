@@ -14,8 +14,9 @@ internal sealed record StoredTorrentSource(
     byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
 
 /// <summary>
-/// The plan for adding a third-party torrent. The licence is an SPDX identifier, or empty to use the torrent's model
-/// card. The magnet link has only the identifying hash. <c>List</c> is the data persisted for the download.
+/// The plan for adding a model from a third-party torrent. <c>Licence</c> is an SPDX identifier, or empty to read it
+/// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash. <c>List</c> holds the
+/// .torrent, trackers and peers, which are saved so that the download can resume.
 /// </summary>
 internal sealed record TorrentAddPlan(
     ModelName Name, string Licence, string Magnet, StoredTorrentSource List,

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 internal sealed class NetworkRuleEditor(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
-    /// <summary>Signs a new charter (network rules) with the changed policy, and returns the old policy.</summary>
+    /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
     public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
     {

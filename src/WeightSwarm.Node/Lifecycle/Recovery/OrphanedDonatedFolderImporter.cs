@@ -12,9 +12,9 @@ internal sealed class OrphanedDonatedFolderImporter(
     Clock clock)
 {
     /// <summary>
-    /// Takes over a donated folder (an absolute path, or empty for the default). If this node already uses the folder,
-    /// only sets the quota, which must be positive. Warns of models that cannot be loaded now. If cancelled, the folder
-    /// keeps its owner.
+    /// Takes over a donated folder that belonged to another node. The path is absolute, or empty for the default
+    /// folder. If this node already uses the folder, only its quota is set; a quota must be positive. Warns of models
+    /// that cannot be loaded now. If cancelled, the folder still belongs to the other node.
     /// </summary>
     /// <exception cref="ControlException">A running daemon uses the folder.</exception>
     public async Task<DonateResult> RunAsync(
@@ -30,7 +30,7 @@ internal sealed class OrphanedDonatedFolderImporter(
         var unknown = importer.Import(folder.Path, cancellation);
         if (unknown.Count > 0)
             warnings.Add($"models in {folder.Path} without usable recovery metadata: {unknown.Count}. Their files " +
-                "are kept, and are adopted once this node's network lists them and a peer has their .torrent");
+                "are kept, and will be used once this node's network lists them and a peer has their .torrent");
         foreach (var (id, _) in DonatedFolderStructure.ListModels(folder.Path))
             if (table.Models.TryGetValue(id, out var served) && served.InPlace
                 && served.Held.Count < served.Entry.Slices)

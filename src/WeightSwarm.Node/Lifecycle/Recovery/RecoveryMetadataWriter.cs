@@ -5,7 +5,10 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Writes a model's recovery metadata, within its folder's quota and free-space reserve.</summary>
+/// <summary>
+/// Writes metadata files next to a stored model, so that it can be recovered from that disk alone. Respects the donated
+/// folder's quota and the disk's free-space reserve.
+/// </summary>
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;
@@ -23,7 +26,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     public long Write(ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
     {
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status)
-            throw new IOException("its donation is unavailable");
+            throw new IOException("the model's donated folder is unavailable");
         if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
         var folder = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.

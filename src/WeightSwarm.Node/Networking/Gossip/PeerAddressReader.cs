@@ -3,7 +3,7 @@ using WeightSwarm.Core.Swarm;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>Reads addresses from a node's record.</summary>
+/// <summary>Looks up the network addresses that a node has published through gossip.</summary>
 internal static class PeerAddressReader
 {
     /// <summary>Returns a node's dialable gossip addresses; empty if it is unknown or unreachable from here.</summary>

@@ -27,11 +27,17 @@ internal sealed record HuggingFaceModel(
     [JsonIgnore]
     public ModelCard? Card { get; init; }
 
-    /// <summary>The commit's branches and tags, and the requested name if it is outdated; null if unknown.</summary>
+    /// <summary>
+    /// Other names for this revision: the branches and tags that point at the commit, and the model's former name if it
+    /// was requested by that name. Null if unknown.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ModelAliases? Aliases { get; init; }
 
-    /// <summary>Whether it is known that neither main nor any other listed reference points at the commit.</summary>
+    /// <summary>
+    /// True if neither main nor any other listed branch or tag points at the commit; false if one does or it is
+    /// unknown.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOldCommit { get; init; }
 

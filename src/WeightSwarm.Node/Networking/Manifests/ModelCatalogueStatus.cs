@@ -12,18 +12,21 @@ internal enum ModelCatalogueState
     /// <summary>The network does not know the model, or there is no network.</summary>
     Local,
     Catalogued,
-    /// <summary>This node has proposed the model.</summary>
+    /// <summary>This node has asked for the model to be added to the catalogue.</summary>
     Proposed,
     WithdrawnByCurator,
     WithdrawnByFounder,
 }
 
-/// <summary>A model's status in the network, its entry (null if local) and whether torrents are private.</summary>
+/// <summary>
+/// A model's status in the network's catalogue. <c>Entry</c> is its catalogue entry, or null if the network does not
+/// know the model. <c>IsPrivate</c> says whether the network's torrents are private.
+/// </summary>
 internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, Entry? Entry, bool IsPrivate)
 {
     /// <summary>
-    /// Whether nodes seed the model. They still do after a curator (a key allowed to add models) withdraws it, because
-    /// that key alone must not be able to make a model unavailable.
+    /// Whether nodes seed the model. Withdrawing it from the catalogue stops the seeding only if the network's founder
+    /// does so. Other keys that may edit the catalogue must not be able to make a model unavailable on their own.
     /// </summary>
     public bool IsSeeded => State is not (ModelCatalogueState.Local or ModelCatalogueState.WithdrawnByFounder);
 
@@ -49,8 +52,8 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     }
 
     /// <summary>
-    /// Whether the local replica may be seeded and announced. The network must seed the model, and must divide it into
-    /// the same model slices as the local catalogue entry, <paramref name="local"/>.
+    /// Whether this node may seed and advertise its copy of the model. <see cref="IsSeeded"/> must be true, and the
+    /// copy (<paramref name="local"/>) must have the same slice boundaries as the model in the network's catalogue.
     /// </summary>
     public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }

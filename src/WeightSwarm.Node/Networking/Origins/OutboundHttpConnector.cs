@@ -71,7 +71,7 @@ internal sealed class OutboundHttpConnector(
     }
 
     private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy rule) => new(
-        $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
+        $"{host} is not a server on the public internet, and this daemon does not fetch from such hosts" +
         (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
 }
 

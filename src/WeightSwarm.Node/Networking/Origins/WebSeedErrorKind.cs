@@ -29,7 +29,7 @@ internal enum WebSeedErrorKind
 /// </summary>
 internal sealed record WebSeedError(WebSeedErrorKind Fault, string Detail, long RetryAfterMs = 0)
 {
-    /// <summary>Whether a hub denied access because the model's terms have not been accepted.</summary>
+    /// <summary>Whether the server denied access because the model's terms of use have not been accepted.</summary>
     public bool IsGated { get; init; }
 
     /// <summary>Whether no connection could be made, or the name did not resolve.</summary>

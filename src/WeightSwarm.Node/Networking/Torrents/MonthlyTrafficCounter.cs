@@ -16,9 +16,10 @@ internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes
     public bool IsCapReached => CapBytes > 0 && Bytes >= CapBytes;
 
     /// <summary>
-    /// The highest rate in each direction, in bytes per second, at which the cap is not overshot between two
-    /// measurements a second apart; 0 if no limit is needed. It allows for libtorrent's bursts of three seconds' quota,
-    /// and has a minimum so that the cap is reached in finite time.
+    /// The rate limit that slows transfers near the monthly cap, in bytes per second in each direction; 0 if none is
+    /// needed. It keeps traffic from overshooting the cap between measurements, which are a second apart, even if
+    /// libtorrent sends three seconds of traffic in one burst. It has a lower bound, so that the cap is eventually
+    /// reached.
     /// </summary>
     public int MaxRate => CapBytes == 0 || (CapBytes - Bytes) / 4 >= int.MaxValue ? 0
         : (int)Math.Max((CapBytes - Bytes) / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));
@@ -99,7 +100,7 @@ internal sealed class MonthlyTrafficCounter
         CapReached?.Invoke();
     }
 
-    /// <summary>Saves the total if a crash would otherwise lose a significant amount.</summary>
+    /// <summary>Saves this month's traffic total if a crash would otherwise lose a significant part of it.</summary>
     public void SaveIfDue()
     {
         lock (_saveLock)
@@ -141,7 +142,10 @@ internal sealed class MonthlyTrafficCounter
 
     private static int GetMonth(DateTimeOffset local) => local.Year * 12 + local.Month - 1;
 
-    /// <summary>Handles a change of month, then counts the given and newly relayed bytes. Returns local time.</summary>
+    /// <summary>
+    /// Adds <paramref name="bytes"/> and the bytes relayed since the last call to this month's total, after switching
+    /// totals if the month has changed. Returns the current local time.
+    /// </summary>
     private DateTimeOffset Update(long bytes)
     {
         var now = _clock.Time.GetLocalNow();

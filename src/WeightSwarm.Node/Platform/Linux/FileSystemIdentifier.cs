@@ -23,7 +23,9 @@ internal static class FileSystemIdentifier
             : GetId(mount, File.ReadLines(Mounts)) ?? device;
     }
 
-    /// <summary>Returns advice, with commands in backticks, for an absolute path on a read-only disk.</summary>
+    /// <summary>
+    /// Returns advice on making a read-only disk writable, given an absolute path on it. Commands are in backticks.
+    /// </summary>
     public static string FormatRemountHint(string path) => Container.IsCurrent ? Container.SuggestWritableMount(path)
         : "remount the disk read-write with `sudo mount -o remount,rw \"$(findmnt -fno TARGET -T " +
             $"{ShellQuoting.Quote(path)})\"`; if that fails, the disk has errors: see `sudo dmesg`";

@@ -14,7 +14,7 @@ public sealed record DaemonOptions
     /// <summary>The default of <see cref="HttpPort"/>.</summary>
     public const int DefaultHttpPort = 6892;
 
-    /// <summary>The port of a <see cref="DashboardListen"/> that is given as an address alone.</summary>
+    /// <summary>The port used when <see cref="DashboardListen"/> is configured without one.</summary>
     public const int DefaultDashboardPort = 6894;
 
     /// <summary>Absolute path of the folder that contains the node's key, database and control socket.</summary>

@@ -15,8 +15,8 @@ internal readonly record struct EngineDescriptorLimits(int Files, int Connection
 internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 0)
 {
     /// <summary>
-    /// Descriptors that do not depend on the limit: an idle daemon (28), outbound gossip streams (28), the hashing
-    /// pipeline (8), listening sockets (12), and files that are open only briefly (18).
+    /// File descriptors that are set aside whatever the open-file limit is: for an idle daemon (28), outbound gossip
+    /// streams (28), the hashing pipeline (8), listening sockets (12), and files that are open only briefly (18).
     /// </summary>
     public const int Reserved = 94;
 
@@ -35,10 +35,12 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     private static readonly Lazy<FileDescriptorBudget> _current = new(() => new FileDescriptorBudget(
         OpenFileLimit.Raise(), AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null ? 0 : AssemblyDescriptors));
 
-    /// <summary>The budget of this process. Its first use raises the soft limit to the hard limit.</summary>
+    /// <summary>
+    /// This process's file descriptor budget. Its first use raises the soft open-file limit to the hard limit.
+    /// </summary>
     public static FileDescriptorBudget Current => _current.Value;
 
-    /// <summary>The lowest limit that the daemon can stay within.</summary>
+    /// <summary>The lowest open-file limit that is enough for the daemon.</summary>
     public int MinLimit => Fixed + MinShared;
 
     /// <summary>The descriptor limits of the BitTorrent engine that seeds and fetches replicas.</summary>

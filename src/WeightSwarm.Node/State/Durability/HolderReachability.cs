@@ -53,7 +53,9 @@ internal sealed class HolderReachability(SwarmView view, NodeConnectivity connec
         return new ModelReachability(holders, slices.Count);
     }
 
-    /// <summary>Lists the online nodes that hold a copy of any model and have no path to this node.</summary>
+    /// <summary>
+    /// Lists the online nodes that store model data but cannot be reached from this node, directly or through a relay.
+    /// </summary>
     public IReadOnlyList<NodeId> ListHoldersWithoutPath() =>
     [
         .. view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty)

@@ -14,7 +14,10 @@ namespace WeightSwarm.Node.State.Durability;
 /// <param name="maxCopies">Maximum replica count, at least 1. No replicas are added beyond it.</param>
 internal sealed class ReplicaLossMarkovChain(double lifetimeDays, Func<int, double> repairDays, int maxCopies)
 {
-    /// <summary>Returns the probability that all replicas (0 to the maximum) are lost within 0 or more days.</summary>
+    /// <summary>
+    /// Returns the probability of losing every replica within <paramref name="days"/> (0 or more), starting with
+    /// <paramref name="copies"/> replicas (0 to the chain's maximum).
+    /// </summary>
     public double ComputeLossWithin(int copies, double days) => ComputeLossWithin(days)[copies];
 
     /// <summary>Returns the loss probability for each initial replica count.</summary>

@@ -49,7 +49,10 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>Saves and returns the current time, as a new deadline's start. Call outside a transaction.</summary>
+    /// <summary>
+    /// Saves and returns this clock's current time, from which a new deletion deadline is measured. Call outside a
+    /// database transaction.
+    /// </summary>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
     public long StartTimer()
     {

@@ -28,8 +28,8 @@ internal sealed class SwarmCoreWorkQueue
         : WorkItem;
 
     /// <summary>
-    /// A counter that increases whenever the node's protocol state machine is replaced, or stores network rules, a
-    /// catalogue entry or the rejection of a proposed model.
+    /// A counter for detecting catalogue changes. It increases when the node stores network rules, a catalogue entry or
+    /// the rejection of a submitted model, and when its protocol state machine is replaced.
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -90,8 +90,8 @@ internal sealed class SwarmCoreWorkQueue
     }
 
     /// <summary>
-    /// Publishes the protocol state machine's final records and then discards it, with no other input in between.
-    /// The callback runs on the state machine's thread.
+    /// Stops the node's protocol state machine after publishing the records that <paramref name="lastRecords"/>
+    /// returns. No other input is handled between the two steps. The callback runs on the state machine's thread.
     /// </summary>
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {

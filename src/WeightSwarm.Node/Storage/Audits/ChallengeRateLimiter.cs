@@ -3,9 +3,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Rate-limits each peer's proof-of-possession challenges to an initial burst and then one every two seconds, because a
-/// proof costs up to eight piece reads. A challenge for a single Merkle leaf is charged a quarter as much, so that one
-/// peer can audit a node with many replicas within one audit window. Thread-safe.
+/// Limits how often each peer may challenge this node to prove that it stores data, because an answer costs up to eight
+/// piece reads. Allows an initial burst, then one challenge every two seconds. A challenge for a single 16 KiB block
+/// counts as a quarter, so that a peer can finish auditing a node with many replicas on schedule. Thread-safe.
 /// </summary>
 internal sealed class ChallengeRateLimiter(TimeProvider time)
 {

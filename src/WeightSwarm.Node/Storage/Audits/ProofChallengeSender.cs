@@ -6,9 +6,10 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Base class for loops that send one kind of proof challenge to peers and always report the outcome to the swarm core.
+/// Base class for background loops that challenge peers to prove that they have data. Each loop sends one kind of
+/// challenge, and always reports the outcome to the node's protocol state machine.
 /// </summary>
-/// <typeparam name="TRequest">The core output that requests the challenge.</typeparam>
+/// <typeparam name="TRequest">The state machine output that requests the challenge.</typeparam>
 internal abstract class ProofChallengeSender<TRequest>(SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
     where TRequest : CoreOutput
@@ -20,7 +21,10 @@ internal abstract class ProofChallengeSender<TRequest>(SwarmCoreWorkQueue inbox,
 
     public void Enqueue(TRequest request) => _queue.Writer.TryWrite(request);
 
-    /// <summary>Sends a challenge and returns its outcome, even without a response, as a swarm core input.</summary>
+    /// <summary>
+    /// Challenges a peer, and returns the outcome as an input for the node's protocol state machine. Returns an outcome
+    /// even if the peer does not respond.
+    /// </summary>
     protected abstract Task<CoreInput> RunChallengeAsync(TRequest request, CancellationToken cancellation);
 
     protected sealed override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(

@@ -20,7 +20,9 @@ internal sealed partial class TimedChallengeSender(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;
 
-    /// <summary>One challenge at a time, because each reads as much data locally as on the peer.</summary>
+    /// <summary>
+    /// Allows one challenge at a time, because checking the answer makes this node read as much data as the peer does.
+    /// </summary>
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(
@@ -63,7 +65,7 @@ internal sealed partial class TimedChallengeSender(
     }
 
     [LoggerMessage(3040, LogLevel.Warning,
-        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing it")]
+        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing that peer's copy")]
     private partial void LogDifferent(string holder, string model, int slice);
 
     [LoggerMessage(3041, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]

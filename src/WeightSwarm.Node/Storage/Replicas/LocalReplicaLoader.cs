@@ -17,8 +17,9 @@ internal sealed partial class LocalReplicaLoader(
     ILogger<LocalReplicaLoader> log)
 {
     /// <summary>
-    /// Loads a model from the owner's most complete and least changed folder, or from its donated folders if they have
-    /// more of it. Returns false after an error that is worth retrying.
+    /// Starts serving a model from the location that has the most of it: one of the owner's own folders, or the donated
+    /// folders taken together. Ties go to the location with the fewest changed files. Returns false after an error that
+    /// is worth retrying.
     /// </summary>
     public async Task<bool> LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
     {
@@ -53,7 +54,9 @@ internal sealed partial class LocalReplicaLoader(
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
 
-    /// <summary>Cancels a model's (null: all models') fetches and slice deletions that have not started.</summary>
+    /// <summary>
+    /// Cancels the fetches and slice deletions that have not started yet, for one model or, if it is null, for all.
+    /// </summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
         await queue.DiscardRequestsAsync(inbox, model, stopping);

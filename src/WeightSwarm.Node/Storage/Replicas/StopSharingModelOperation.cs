@@ -39,7 +39,8 @@ internal sealed class StopSharingModelOperation(
     }
 
     /// <summary>
-    /// Returns a request to delete a donated folder's models that are no longer shared; null if none.
+    /// Returns a request to free the space that models the owner has stopped sharing take up in a donated folder; null
+    /// if there are none.
     /// </summary>
     public FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status)
     {

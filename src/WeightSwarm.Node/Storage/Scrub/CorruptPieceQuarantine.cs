@@ -50,7 +50,7 @@ internal sealed partial class CorruptPieceQuarantine(
         var bytes = Math.Min(metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
         // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
-        if (!FreeSpace(folder, bytes, status)) throw new IOException("the donation has no space for it");
+        if (!FreeSpace(folder, bytes, status)) throw new IOException("not enough space in the donated folder");
         using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
             ForEachBlock(source, offset, bytes, (block, at) =>
             {

@@ -14,7 +14,7 @@ internal static class ScrubSchedule
     /// <summary>The pause after a read, as a multiple of its duration.</summary>
     public const int PauseFactor = 4;
 
-    /// <summary>The factor by which a volume with faults is read more often.</summary>
+    /// <summary>How many times more often a volume with recent faults is scrubbed than a healthy one.</summary>
     public const int SuspectFactor = 4;
 
     /// <summary>Returns the minimum time between two reads of a slice, in milliseconds.</summary>
@@ -30,8 +30,9 @@ internal static class ScrubSchedule
     public static long GetSuspectPeriodMs(long periodMs) => periodMs / 30;
 
     /// <summary>
-    /// Returns when a slice is due, in Unix milliseconds. A slice last read after <paramref name="nowMs"/> has an
-    /// unknown age and is due now. <paramref name="suspect"/> means that its volume had faults recently.
+    /// Returns when a slice should next be scrubbed, in Unix milliseconds. If its last read time is in the future, that
+    /// time is unreliable and the slice is due now. <paramref name="suspect"/> means that its volume had faults
+    /// recently.
     /// </summary>
     public static long GetDueMs(SliceToScrub item, long periodMs, long nowMs, bool suspect)
     {
@@ -46,9 +47,10 @@ internal static class ScrubSchedule
     }
 
     /// <summary>
-    /// Returns a slice's due time if it should be scrubbed now, otherwise null. Normally it must have been due by
-    /// <paramref name="runMs"/>, the start of the latest daily run, even if that run was missed. Slices of unknown age
-    /// and those on a volume with faults do not wait for a daily run. Times are Unix milliseconds.
+    /// Returns a slice's due time if it should be scrubbed now, otherwise null. Scrubs are batched daily, so a slice
+    /// normally must have been due by <paramref name="runMs"/>, the scheduled start of the latest batch, even if that
+    /// batch was missed. A slice does not wait for a batch if its last read time is unknown or its volume has faults.
+    /// Times are Unix milliseconds.
     /// </summary>
     public static long? GetDueMsIfReady(SliceToScrub item, long periodMs, long runMs, long nowMs, bool suspect)
     {
@@ -61,8 +63,8 @@ internal static class ScrubSchedule
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
     /// <summary>
-    /// Returns the limit on the read rate of a volume with faults, in bytes per second. Most of such a volume falls due
-    /// at once, and a failing disk should not be strained.
+    /// Returns the scrub rate limit for a volume with recent faults, in bytes per second. After a fault, most of the
+    /// volume's data is due for scrubbing at once, and reading it at full speed would strain a failing disk.
     /// </summary>
     public static long GetSuspectRate(long volumeBytes, long periodMs) => Math.Max(
         MinSuspectRate, (long)((Int128)volumeBytes * 1000 / Math.Max(1, GetMinIntervalMs(periodMs))) * SuspectFactor);

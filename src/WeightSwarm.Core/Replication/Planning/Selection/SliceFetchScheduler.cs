@@ -6,21 +6,25 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The second half of a planner pass: decides what to do about each deficit (a model slice with too few replicas).
-/// <para> All candidate nodes see a deficit at about the same time, so each waits for its turn. The first ranks in
-/// placement order act immediately, and each later rank one step later. A wait ends when enough nodes have announced a
-/// fetch: </para> <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code> <para>The wait
-/// restarts whenever this node's turn moves forward; see <see cref="SliceFetchWaitState"/>. The turns do not
-/// start while enough nodes ahead are working through the model (<see cref="HigherRankedFetchers"/>).</para> <para> For
-/// urgent repairs a step is shorter than the interval between passes, so a higher-ranked node may not have planned yet.
-/// That is normally harmless, but a node in a crowded location (<see cref="LocationReplicaCounts"/>) waits a few more
-/// passes to let less crowded ones go first (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more
-/// rules apply when space is scarce. First, a node that ranks high for a slice with few replicas reserves space for it
-/// and takes other slices only with the remainder. Second, if the needed replicas would fill more than three quarters
-/// of the available space, they are placed in rounds, so that no slice gets its third replica while another waits for
-/// its second. The need is then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para>
-/// <para> First-seen times are kept only for deficits that this node can act on. When a source returns or the circuit
-/// breaker closes, all nodes therefore restart from the confirmation time, staggered rather than all together. </para>
+/// Decides whether this node fetches each under-replicated model slice now, later or not at all.
+/// <para>All nodes notice a shortage at about the same time, so they queue for each slice in placement order
+/// (<c>rank</c>). Once the shortage has lasted for a set time (<c>confirm</c>), as many nodes start as there are
+/// replicas missing (<c>need</c>). Each further node waits a fixed delay (<c>step</c>) longer than the one before, and
+/// stops waiting if enough nodes have announced a fetch:</para>
+/// <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code>
+/// <para>The wait restarts whenever this node moves up the queue; see <see cref="SliceFetchWaitState"/>. It does not
+/// start while enough nodes ahead in the queue are downloading the model (<see cref="HigherRankedFetchers"/>).</para>
+/// <para>For urgent repairs, <c>step</c> is shorter than the interval between planner passes, so this node may start
+/// before a node ahead of it has planned. That is normally harmless. However, a node whose location already has many
+/// replicas (<see cref="LocationReplicaCounts"/>) waits a few more passes, so that nodes elsewhere go first
+/// (<see cref="FetchCandidateRank.PassesToYield"/>).</para>
+/// <para>Two more rules apply when space is scarce. First, a node near the front of the queue for a slice with few
+/// replicas reserves space for it. Second, if the missing replicas would fill more than three quarters of the available
+/// space, they are placed in rounds, so that no slice gets its third replica while another waits for its second. Then
+/// <c>need</c> is 1, and <see cref="ScarceSpaceAllocator"/> decides which node goes first.</para>
+/// <para><c>firstSeen</c> is kept only for slices that this node is able to fetch. When a source comes back online or
+/// repairs resume after a mass outage, every node therefore restarts its wait, and they do not all fetch at
+/// once.</para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
     PlannerNodeTable nodes, LocalPlannerInput own, FetchAnnouncementBudget budget,
@@ -39,7 +43,10 @@ internal sealed class SliceFetchScheduler(
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
 
-    /// <summary>The free bytes that no repair needs after <see cref="Decide(List{ReplicaDeficit})"/>.</summary>
+    /// <summary>
+    /// The free bytes that are left after <see cref="Decide(List{ReplicaDeficit})"/> has set space aside for missing
+    /// replicas; 0 if space is scarce.
+    /// </summary>
     public long SpareBytes => _spaceIsScarce ? 0
         : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _started.ReservedBytes));
 
@@ -143,15 +150,16 @@ internal sealed class SliceFetchScheduler(
     }
 
     /// <summary>
-    /// Whether the model is so new that every node that ever stored it counts as recently seen. Its lack of replicas is
-    /// then not caused by offline nodes, so fetching can start without the confirmation delay.
+    /// Whether a slice lacks replicas because its model was only just added, and not because nodes went offline.
+    /// Fetching then starts without the usual wait to see whether the shortage persists.
     /// </summary>
     private bool IsFirstCopying(ReplicaDeficit deficit) => deficit is { IsAddition: true, Urgency: < RepairUrgency.U3 }
         && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;
 
     /// <summary>
-    /// Returns how many extra turns this node waits for nodes in locations with fewer replicas. It counts turns rather
-    /// than time, so that the wait restarts once no such node is left.
+    /// Returns how many places this node moves back in the queue to fetch a slice, so that nodes in locations with
+    /// fewer replicas go first. Once no such node is left, this node moves up again, which restarts its wait; a plain
+    /// delay would not.
     /// </summary>
     private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);

@@ -21,7 +21,9 @@ internal sealed class ModelActions(
     public async Task<DashboardActionResult> ReviewRemovalAsync(FormValues form, CancellationToken cancellation) =>
         DashboardActionResult.Show(await RenderChoiceAsync(GetId(form), cancellation));
 
-    /// <summary>Removes a model, or asks for confirmation if it may be the last copy and that is unconfirmed.</summary>
+    /// <summary>
+    /// Removes a model from this node. If that could delete the last copy, first asks the user to accept the loss.
+    /// </summary>
     public async Task<DashboardActionResult> RemoveAsync(FormValues form, CancellationToken cancellation)
     {
         var (id, now) = (GetId(form), form["now"] == "yes");

@@ -5,10 +5,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders the ways to remove a model from this node, and the outcome.</summary>
+/// <summary>Renders the page that asks how to remove a model from this node, and the result page.</summary>
 internal static class RemoveModelPage
 {
-    /// <summary>Whether a previewed removal deletes data of which no other copy is known to be online.</summary>
+    /// <summary>Whether removing the model would delete data that no other online node is known to have.</summary>
     public static bool MayLoseModel(UnshareReply preview) =>
         preview is { Deletes: true, InDonation: true, OtherCopies: 0 };
 

@@ -68,7 +68,7 @@ internal sealed partial class FileDeduplicator(
         });
     }
 
-    /// <summary>Whether a donation may still have identical files that are about to be merged.</summary>
+    /// <summary>Whether a donated folder may still have duplicate files that will soon become hard links.</summary>
     public bool IsPending(Guid donation) => !gate.IsPaused && table.ListFolders(donation).Exists(
         each => _isComparing || _candidates.Count > 0 || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
 

@@ -21,7 +21,9 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         ListFiles(donation).Where(file => file.IsHeld)
             .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
-    /// <summary>Returns the donated folders that already have half or more of a model, in identical files.</summary>
+    /// <summary>
+    /// Returns the donated folders whose existing files are identical to at least half of the model, by size.
+    /// </summary>
     internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ValidatedModelMetadata content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
@@ -71,8 +73,8 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>
-    /// Called after a hard link to a shared file is deleted. If only one model still links to the file, the parts
-    /// outside that model's stored slices can be freed.
+    /// Called after one model's hard link to a shared file is deleted. If only one model still uses the file, marks the
+    /// slices in it that this model does not store, so that their space can be freed.
     /// </summary>
     internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {

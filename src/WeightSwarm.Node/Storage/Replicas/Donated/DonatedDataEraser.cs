@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Deletes slices and empty model folders from donations. It deletes only what it is asked to: data that the database
-/// does not list is kept until a scan has shown it to be incomplete.
+/// Deletes slices and empty model folders from donated folders, only on request. Data that the database does not list
+/// is kept until a scan has shown it to be incomplete.
 /// </summary>
 internal sealed partial class DonatedDataEraser(
     NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, Clock clock, ReplicaTable table,
@@ -130,7 +130,7 @@ internal sealed partial class DonatedDataEraser(
     }
 
     [LoggerMessage(2063, LogLevel.Information,
-        "{Model}: deleted {Slices} slices from {Folder}; {Left} bytes in shared files could not be freed")]
+        "{Model}: deleted {Slices} slices from {Folder}; {Left} bytes in files still in use could not be freed")]
     private partial void LogErased(string model, int slices, string folder, long left);
 
     [LoggerMessage(2064, LogLevel.Warning, "{Folder} has files that do not belong to this program; they are kept")]

@@ -60,7 +60,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
 
     internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
 
-    /// <summary>Clears the warnings about a model's folder, or about all model folders in a donation.</summary>
+    /// <summary>Clears the warnings about a model's folder, or about all models in a donated folder.</summary>
     internal void ClearFolder(string folder) => ClearAll(
         warning => warning.Subject is ModelFolderWarningKey each && DonatedFolderPaths.IsWithin(each.Folder, folder));
 
@@ -92,11 +92,11 @@ internal sealed class ReplicaWarnings(TimeProvider time)
 
     internal sealed record FullVolumeWarningKey(Guid Donation) : ReplicaWarningKey;
 
-    /// <summary>A donated folder whose slices are all being verified again.</summary>
+    /// <summary>Identifies the warning that all slices in a donated folder are being verified again.</summary>
     internal sealed record ReverifyingWarningKey(string Folder) : ReplicaWarningKey;
 
     internal sealed record OpenFileLimitWarningKey : ReplicaWarningKey;
 
-    /// <summary>Files left in a donated folder after its space was given back to the owner.</summary>
+    /// <summary>Identifies the warning that files remain in a folder that is no longer donated.</summary>
     internal sealed record LeftoverFilesWarningKey(string Folder) : ReplicaWarningKey;
 }

@@ -52,7 +52,9 @@ internal sealed class LocalModelSeeder(
         if (!replica.InPlace) holdings.PublishTrash(replica);
     }
 
-    /// <summary>Stores the catalogue entry of a model that is not loaded yet, before its folder is created.</summary>
+    /// <summary>
+    /// Saves a model's catalogue entry in the database. Call before creating its folder or serving it.
+    /// </summary>
     public void SaveEntry(Entry entry)
     {
         if (store.Entries.Get(entry.ModelId) is { } stored && !LocalCatalogueEntryStore.HaveSameSlices(stored, entry))
@@ -66,7 +68,9 @@ internal sealed class LocalModelSeeder(
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
     }
 
-    /// <summary>Notifies the observers that the folder of an unloaded model is about to be deleted.</summary>
+    /// <summary>
+    /// Notifies observers that a model that is not being served is about to be deleted from a donated folder.
+    /// </summary>
     public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
@@ -83,8 +87,9 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>
-    /// Opens a model's folder in an available donated folder. If its files are split per slice and the slice size has
-    /// changed, writes the original size to the folder, since the catalogue entry no longer gives it.
+    /// Opens a model's folder inside an available donated folder. Some disks store one file per slice. If the model's
+    /// slice size has changed since those files were written, the original size is saved in the folder, because the
+    /// catalogue entry no longer has it.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)

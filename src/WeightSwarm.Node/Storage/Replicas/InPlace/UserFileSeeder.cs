@@ -37,7 +37,7 @@ internal sealed partial class UserFileSeeder(
             if (known.Folders[0].Key != key && known.Held.Count == entry.Slices
                 && SeededUserFolder.FindChanges(known.Folders[0].Key.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
-                throw new IOException($"{entry.Model} is already stored in one of this node's donations");
+                throw new IOException($"{entry.Model} is already stored in a local donated folder");
             await torrents.UnloadAsync(known, stopping);
         }
         _changed.Remove(entry.ModelId);
@@ -77,7 +77,7 @@ internal sealed partial class UserFileSeeder(
         queue.SignalInPlace();
     }
 
-    /// <summary>Resumes serving a model that an earlier run served in place.</summary>
+    /// <summary>Resumes serving a model from the owner's own files, as an earlier run of the daemon did.</summary>
     public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
@@ -99,7 +99,7 @@ internal sealed partial class UserFileSeeder(
     public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
         CheckAsync(key, rereadsDamaged: false, stopping);
 
-    /// <summary>Checks the owner's files for changes, and also re-reads those that failed earlier.</summary>
+    /// <summary>Checks the owner's model files for changes, and re-reads those that failed verification.</summary>
     public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
     {
         verifier.Reset(key);
@@ -136,8 +136,8 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Whether a BitTorrent engine error was caused by the owner changing this file (null: any file). If so, the file's
-    /// slices stop being advertised until the file is restored.
+    /// Whether a BitTorrent engine error occurred because the owner changed a model file. If so, the file's slices are
+    /// not advertised until it is restored. <paramref name="file"/> is null if the error names no file.
     /// </summary>
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
@@ -183,8 +183,8 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Warns of changed files, and starts verifying those that may have only a new timestamp. Meanwhile, their slices
-    /// are reported as temporarily unavailable instead of lost. Returns those slices.
+    /// Warns that the owner's model files have changed, and starts re-hashing those in which perhaps only the timestamp
+    /// changed. Returns the slices that await this check; peers are told that they are unavailable for now, not lost.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
         ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
@@ -244,8 +244,8 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Whether a model has no slices to serve and none to re-verify. Re-verifying also needs the model to be loaded
-    /// into the BitTorrent engine.
+    /// Whether there is no reason to load a model into the BitTorrent engine: it has no slices to serve or to
+    /// re-verify.
     /// </summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0

@@ -32,8 +32,8 @@ internal static class ModelFolderInspector
     }
 
     /// <summary>
-    /// Returns those of <paramref name="slices"/> that have any data. Files with other hard links hold the data of
-    /// other models too, so they count only for <paramref name="includeLinked"/> slices.
+    /// Returns those of <paramref name="slices"/> that have any data on disk. Data in a hard-linked file may belong to
+    /// another model, so such a file is ignored except for the slices in <paramref name="includeLinked"/>.
     /// </summary>
     /// <exception cref="IOException">A file cannot be opened.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>

@@ -11,7 +11,10 @@ internal static class SparseHoleRestorer
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>Deallocates zero blocks in a range that seems to be a former hole; returns the bytes freed.</summary>
+    /// <summary>
+    /// Frees the all-zero blocks in a file range that seems to have been sparse until a copy tool filled it with zeros.
+    /// Returns the bytes freed.
+    /// </summary>
     /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
     /// <param name="isKnownIncomplete">Whether the slice failed verification. If not, a range that starts with real
     /// data is probably complete, and is not read.</param>

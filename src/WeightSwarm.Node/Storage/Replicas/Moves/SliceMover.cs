@@ -13,7 +13,7 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Moves;
 
 /// <summary>
-/// Moves slices between this node's donations, one batch at a time, while they stay advertised and served.
+/// Moves slices between local donated folders, one batch at a time, while they stay advertised and served.
 /// <para>
 /// The order is: copy; fsync; read the copy back from disk; switch the folder in the database, in one transaction;
 /// delete the source. A crash before the switch leaves a duplicate in the target, and one after it leaves a duplicate
@@ -92,8 +92,9 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>
-    /// Lists moves that gather the pieces of slices spread over several folders, as after a slice size change. The next
-    /// scan can then find those slices complete. Each move is tried once.
+    /// Finds slices whose pieces are spread over several folders, as happens after a change of slice size, and lists
+    /// the moves that bring each into one folder. The next disk scan can then find them complete. Each move is tried
+    /// once.
     /// </summary>
     private IEnumerable<SliceMove> FindSplitSlices() =>
         from replica in table.Models.Values
@@ -141,7 +142,10 @@ internal sealed partial class SliceMover(
         }
     }
 
-    /// <summary>Delays further moves out of the source folder. Meanwhile, its slices can only go to peers.</summary>
+    /// <summary>
+    /// Postpones moves from the source folder to other local folders. Until then, its space can be freed only by
+    /// handing its slices over to other nodes.
+    /// </summary>
     private MoveBatch? Postpone(SliceMove move)
     {
         move.Source.RetryAtMs = clock.Now.MonotonicMs + RetryMs;
