@@ -10,9 +10,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Decides which open streams are overlay links, which carry broadcasts. A node wants six neighbours from the whole
-/// membership, two of which it chose itself. A link is active only when both sides request it. A node grants up to
-/// twelve links, and twelve more to nodes that have none.
+/// Chooses which connected peers are gossip neighbours, with which broadcasts are exchanged. Both sides must agree to
+/// such a link. A node seeks six neighbours among all members, including two that it dialled itself. It accepts up to
+/// twelve, and twelve more for nodes that have no neighbour at all.
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
@@ -22,13 +22,16 @@ internal sealed class GossipNeighbourManager(
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
 
-    /// <summary>Whether this node has fewer overlay links, pending or accepted, than it wants.</summary>
+    /// <summary>Whether this node has fewer gossip neighbours than it wants, counting unanswered requests.</summary>
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
     /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
 
-    /// <summary>Whether too few links go to trusted peers that this node dialled itself.</summary>
+    /// <summary>
+    /// Whether too few of this node's gossip neighbours are trusted peers that it dialled itself, as opposed to new
+    /// nodes or peers that dialled in.
+    /// </summary>
     public bool LacksOwnChoice
     {
         get
@@ -46,7 +49,7 @@ internal sealed class GossipNeighbourManager(
     /// <summary>Whether this node dialled the peer itself and the peer is no longer a new, untrusted node.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
-    /// <summary>Requests links from peers that are already connected.</summary>
+    /// <summary>Asks connected peers to become gossip neighbours, if this node needs more.</summary>
     public void Update(Instant now)
     {
         if (sessions.Links >= WantedNeighbours && !LacksOwnChoice) return;
@@ -55,7 +58,9 @@ internal sealed class GossipNeighbourManager(
                 RequestIfWanted(session, now);
     }
 
-    /// <summary>Returns the monotonic time at which a link can next be requested from a connected peer.</summary>
+    /// <summary>
+    /// Returns when this node can next ask a connected peer to become a gossip neighbour, on the monotonic clock.
+    /// </summary>
     public long GetRequestDueMs()
     {
         var due = long.MaxValue;
@@ -73,8 +78,8 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>
-    /// Requests a link, unless one was requested recently or the peer's score is too low. Returns whether the request
-    /// was sent.
+    /// Asks a peer to become a gossip neighbour, unless it was asked recently or its reputation score is too low.
+    /// Returns whether the request was sent.
     /// </summary>
     public bool RequestLink(Session session, Instant now)
     {
@@ -88,7 +93,9 @@ internal sealed class GossipNeighbourManager(
         return true;
     }
 
-    /// <summary>Handles a peer's request, acceptance, rejection or termination of a link.</summary>
+    /// <summary>
+    /// Handles a peer's message that requests, accepts, rejects or ends a gossip neighbour relationship.
+    /// </summary>
     public void OnNeighbour(Session session, V1.Neighbour message, Instant now)
     {
         var before = session.Active;
@@ -112,7 +119,7 @@ internal sealed class GossipNeighbourManager(
         session.ReconcileState.RepeatSoon(Timings, now);
     }
 
-    /// <summary>Ends a link but keeps the stream open.</summary>
+    /// <summary>Stops using a peer as a gossip neighbour, but keeps the stream to it open.</summary>
     public void Unlink(Session link)
     {
         link.WeWantLink = link.PeerWantsLink = false;
@@ -121,8 +128,9 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>
-    /// Replaces a random link with another. Otherwise, after a long partition, each side would keep only its internal
-    /// links, and records would cross only through reconciliation. HyParView does not detect such a split either.
+    /// Replaces a random gossip neighbour with another connected peer, to heal network partitions. Otherwise, after a
+    /// long partition, nodes would have neighbours only on their own side, and records would cross only through
+    /// reconciliation. The HyParView protocol does not detect such a split either.
     /// </summary>
     public void Rotate(Instant now)
     {
@@ -142,8 +150,8 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>
-    /// Whether a link to the peer exists to exchange one of this node's catalogue shards. Such a link does not count as
-    /// one of the six neighbours.
+    /// Whether the peer subscribes to one of this node's shards of the model catalogue. A gossip link kept for that
+    /// reason does not count towards the target of six neighbours.
     /// </summary>
     public bool ServesBucket(NodeId peer) =>
         records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
@@ -158,9 +166,9 @@ internal sealed class GossipNeighbourManager(
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
-    /// Whether a peer's link request can be granted. New, untrusted nodes get at most half of the links, and each IPv4
-    /// /16 or IPv6 /32 only a few. An attacker with many nodes therefore cannot crowd out peers that have no
-    /// alternative.
+    /// Whether there is room to accept a peer as a gossip neighbour. New, untrusted nodes get at most half of the
+    /// slots, and each IPv4 /16 or IPv6 /32 only a few. An attacker with many nodes therefore cannot crowd out peers
+    /// that have no alternative.
     /// </summary>
     private bool HasCapacityFor(Session session, int max)
     {

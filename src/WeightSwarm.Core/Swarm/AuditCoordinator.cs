@@ -10,12 +10,14 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class AuditCoordinator(SwarmComponents parts)
 {
-    /// <summary>Time (monotonic) of the next audit or timed challenge.</summary>
+    /// <summary>
+    /// When this node must next challenge a peer to prove that it stores a replica, on the monotonic clock.
+    /// </summary>
     public long NextDueMs => Math.Min(parts.Audits.NextDueMs, parts.Timed.NextDueMs);
 
     /// <summary>
-    /// Issues the challenges that are due and publishes the audit report. <paramref name="planned"/> is true if the
-    /// planner has just run, so that the network view is new.
+    /// Sends any due challenges that ask peers to prove their replicas, and publishes this node's audit results.
+    /// <paramref name="planned"/> is true if the replication planner has just run and refreshed the network snapshot.
     /// </summary>
     public void Update(bool planned, Instant now)
     {

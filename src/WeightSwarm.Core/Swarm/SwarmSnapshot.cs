@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// An immutable snapshot of a <see cref="SwarmCore"/>. It lets work proportional to the catalogue's size run on another
-/// thread, because a node whose event loop runs late considers itself overloaded.
+/// An immutable snapshot of the node's protocol state (<see cref="SwarmCore"/>), so that work on the whole catalogue
+/// can run on another thread. On the event loop, such work would cause delays that the node interprets as overload.
 /// </summary>
 /// <param name="View">The network; null until the network rules have been received.</param>
 /// <param name="Held">The slices that this node stores, by model id.</param>

@@ -25,7 +25,10 @@ internal sealed class FlushWaitQueue
         }
     }
 
-    /// <summary>Accounts for a flush that libtorrent starts by itself at an unknown time.</summary>
+    /// <summary>
+    /// Records that libtorrent will start a disk flush on its own, so that waiters do not mistake its completion for
+    /// that of the flush they requested.
+    /// </summary>
     public void Expect()
     {
         lock (_waiters)

@@ -53,7 +53,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         using var pins = new PinnedMemoryScope();
         NativeError error;
         var result = NativeMethods.ws_placeholder_add(session, tag, pins.Pin(v1), pins.Pin(v2), &error);
-        Check(result, &error, "add a placeholder for a torrent");
+        Check(result, &error, "add a torrent by its info-hash only");
     }
 
     public void Remove()

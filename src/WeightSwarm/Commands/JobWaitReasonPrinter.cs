@@ -17,7 +17,10 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
     private readonly Lock _lock = new();
     private readonly Dictionary<uint, (string Reason, long Since, bool IsPrinted)> _waits = [];
 
-    /// <summary>Previews a model. That call reports no progress, so this polls the jobs to explain delays.</summary>
+    /// <summary>
+    /// Asks the daemon what adding a model would do. That call reports no progress, so this method polls the daemon's
+    /// jobs meanwhile and prints the reason for any delay.
+    /// </summary>
     public static async Task<PreviewReply> PreviewAsync(DaemonConnection daemon, CliSession session, AddRequest request)
     {
         var notices = new JobWaitReasonPrinter(session);

@@ -79,7 +79,7 @@ internal static class PlanCommand
     {
         if (reply.Lines.Count == 0)
         {
-            text.Line("Nothing to do: this node stores no copies, and no model needs one that it could take.");
+            text.Line("Nothing to do: this node stores no copies, and no model it could store needs another copy.");
             return;
         }
         var table = new Table("MODEL", "?PARTS", "?>SIZE", "?HURRY", "WHAT", "WHEN", "WHY");

@@ -116,8 +116,8 @@ internal sealed class DaemonConnection : IDisposable
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
                 $"you do not have permission to control the daemon for '{stateFolder}': use sudo, or "
                 + (isSystem
-                    ? "get access with `sudo weightswarm setup`. To only join its group, run `sudo usermod -aG " +
-                        $"{StateFolder.SystemUser} {Environment.UserName}` and log in again"
+                    ? "get access with `sudo weightswarm setup`. To just join the daemon's group, run " +
+                        $"`sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}` and log in again"
                     : $"run as the user who owns '{path}'"));
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"

@@ -24,7 +24,7 @@ internal sealed class InvokingSudoUser
     /// <summary>Absolute path of the user's home folder; empty if there is no account.</summary>
     public string Home => User.Home;
 
-    /// <summary>Returns the caller; null unless this process is root on behalf of another user.</summary>
+    /// <summary>Returns the user who ran sudo; null unless this process is root on behalf of another user.</summary>
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
     public static InvokingSudoUser? Find(Func<string, string?> environment, bool isRoot)
     {

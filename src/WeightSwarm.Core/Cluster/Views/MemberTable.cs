@@ -38,7 +38,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>Members that joined or gained an address, in order. Cleared on any departure or lost address.</summary>
+    /// <summary>
+    /// A log of the members that joined or became dialable, oldest first. It is cleared whenever any member leaves or
+    /// stops being dialable.
+    /// </summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
@@ -98,12 +101,12 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>Marks a member's cached view as stale, e.g. when it is found to be an unreliable fetcher.</summary>
+    /// <summary>Marks a member's cached snapshot as stale, for example after it abandoned too many fetches.</summary>
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
     /// <summary>
-    /// Returns the current views of all admitted members. Only <paramref name="suspects"/> may be offline.
-    /// <paramref name="absentSinceMs"/> gives the monotonic time at which a node went offline, or null.
+    /// Returns a current snapshot of each admitted network member. Nodes outside <paramref name="suspects"/> must be
+    /// online. <paramref name="absentSinceMs"/> gives the monotonic time at which a node went offline, or null.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchAnnouncementTracker claims)
@@ -167,9 +170,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     };
 
     /// <summary>
-    /// Returns the endpoints that show where a node is. Unrelated homes use the same private addresses, so a public
-    /// address replaces them. A public IPv6 address does not replace a private IPv4 one, which may be all that the node
-    /// shares with a neighbour that lacks IPv6.
+    /// Returns the addresses that identify a node's subnets. Private addresses are ignored if the node has a public
+    /// one, because unrelated homes use the same private ranges. A private IPv4 address is kept if the only public ones
+    /// are IPv6: it may be the only sign that the node shares a LAN with an IPv4-only node.
     /// </summary>
     private static IEnumerable<V1.Endpoint> GetLocation(V1.Node node) => node.Endpoints.Where(
         e => IsPublic(e) || !node.Endpoints.Any(other => other.Ip.Length <= e.Ip.Length && IsPublic(other)));

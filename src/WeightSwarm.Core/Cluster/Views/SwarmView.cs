@@ -19,11 +19,17 @@ public sealed record SwarmView
     public required NodeId Self { get; init; }
     /// <summary>The network-wide settings from the signed network rules.</summary>
     public required Policy Policy { get; init; }
-    /// <summary>This period's salt for placing model slices by rendezvous hashing; same on all nodes.</summary>
+    /// <summary>
+    /// The salt for the rendezvous hash that assigns model slices to nodes. It is the same on all nodes, and changes
+    /// with <see cref="Epoch"/>.
+    /// </summary>
     public required Hash256 EpochSalt { get; init; }
-    /// <summary>The current period for placing model slices. Fetches announced in earlier ones rank first.</summary>
+    /// <summary>
+    /// The number of the current time period; each period assigns model slices to nodes with a new hash salt. When
+    /// nodes compete to fetch a slice, a fetch announced in an earlier period wins.
+    /// </summary>
     public ulong Epoch { get; init; }
-    /// <summary>Every node with a live record, this one included.</summary>
+    /// <summary>Every network member whose gossiped node record has not expired, including this node.</summary>
     public required ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> Nodes { get; init; }
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelReplicationSnapshot> Models { get; init; }
@@ -37,7 +43,10 @@ public sealed record SwarmView
     /// </summary>
     public ImmutableArray<ModelReplicationSnapshot> Watched =>
         WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
-    /// <summary>Replicas not counted because they failed this node's audits, with the Unix time in ms.</summary>
+    /// <summary>
+    /// Replicas that do not count because they failed this node's audits. Each value is the time of the failure, in
+    /// Unix milliseconds.
+    /// </summary>
     public ImmutableSortedDictionary<ReplicaKey, long> FailedAudits { get; init; } =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
 
@@ -60,7 +69,7 @@ public sealed record NetworkMemberSnapshot
     public required long DonatedBytes { get; init; }
     /// <summary>Space available for more model slices, in bytes.</summary>
     public required long FreeBytes { get; init; }
-    /// <summary>The operator label from the node's record; empty for none.</summary>
+    /// <summary>The label that says who operates the node, as the node declares it; empty for none.</summary>
     public string Operator { get; init; } = "";
     /// <summary>The label of the node's physical site; empty for none.</summary>
     public string Site { get; init; } = "";
@@ -94,7 +103,9 @@ public sealed record NetworkMemberSnapshot
     /// </summary>
     public long? ProbationEndMs { get; init; }
 
-    /// <summary>Whether the node's fetch announcements are ignored because it left too many unfulfilled.</summary>
+    /// <summary>
+    /// Whether this member too often announced a fetch and did not finish it. Its fetch announcements are then ignored.
+    /// </summary>
     public bool BreaksClaims { get; init; }
 
     /// <summary>Whether the node is still too new for the viewing node to trust it.</summary>
@@ -118,7 +129,9 @@ public sealed record ModelReplicationSnapshot(
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
     public long AddedMs { get; init; }
-    /// <summary>Whether the network's founder signed the entry, not another key allowed to add models.</summary>
+    /// <summary>
+    /// True if the network's founder signed the model's catalogue entry; false if another authorised key did.
+    /// </summary>
     public bool IsFounderEntry { get; init; } = true;
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
@@ -130,8 +143,8 @@ public sealed record ModelReplicationSnapshot(
 
     /// <summary>
     /// Returns the target number of replicas per model slice. If the model has changed or disappeared at its download
-    /// URL, the target rises by a third, up to two extra replicas. Any more would be fetched and deleted in a loop,
-    /// because daemons that do not check URLs would treat them as surplus.
+    /// URL, the target rises by a third, but by at most two. Daemons that do not check URLs keep the normal target.
+    /// They would delete any further replicas as surplus, and other nodes would keep fetching them again.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -169,15 +182,17 @@ public sealed record SliceFetchAnnouncement(
     /// <summary>When the viewing node first saw this fetch attempt, on its own monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
-    /// <summary>Whether the fetching node must prove its progress before this announcement is accepted.</summary>
+    /// <summary>
+    /// Whether the fetching node has been challenged to prove its reported progress. Only proven progress then counts.
+    /// </summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>Whether the fetching node failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }
 
     /// <summary>
-    /// Whether this fetch announcement takes precedence over another. The order, by (epoch, score, node), is total and
-    /// the same on every node.
+    /// Whether this announcement wins over another when nodes compete to fetch the same model slice. Compares (epoch,
+    /// score, node id), lowest first, so there are no ties and all nodes agree.
     /// </summary>
     public bool IsBetterThan(SliceFetchAnnouncement other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;

@@ -110,9 +110,9 @@ public enum CompressionFormat
 {
     /// <summary>Not compressed.</summary>
     None,
-    /// <summary>RFC 1952.</summary>
+    /// <summary>The gzip format (RFC 1952).</summary>
     Gzip,
-    /// <summary>RFC 1950.</summary>
+    /// <summary>The zlib format (RFC 1950).</summary>
     Zlib,
     /// <summary>An unsupported format.</summary>
     Other,

@@ -16,7 +16,10 @@ public sealed record ModelWeightMetadata
     /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
     public const string OtherDtypes = "other";
 
-    /// <summary>Total tensor elements, excluding other formats of the same weights; 0 if no header has them.</summary>
+    /// <summary>
+    /// The model's parameter count; 0 if no file header gives it. Weights that are present in several file formats are
+    /// counted once.
+    /// </summary>
     public long Parameters { get; init; }
     /// <summary>Parameter counts per dtype, largest first.</summary>
     public ImmutableArray<TensorDtypeCount> Dtypes { get; init; } = [];
@@ -67,7 +70,10 @@ public static class ModelSafetyLabels
     public const string SafeFormatsOnly = "safe-formats-only";
     /// <summary>The model contains pickles, which can run code unless loaded with <c>weights_only</c>.</summary>
     public const string ContainsPickle = "contains-pickle";
-    /// <summary>A pickle imports more than tensors need, or cannot be analysed. It should not be loaded.</summary>
+    /// <summary>
+    /// The model should not be loaded: one of its Python pickle files imports code that is not needed to load tensors,
+    /// or cannot be analysed.
+    /// </summary>
     public const string DangerousPickle = "dangerous-pickle";
     /// <summary>The model contains scripts or programs.</summary>
     public const string ContainsCode = "contains-code";

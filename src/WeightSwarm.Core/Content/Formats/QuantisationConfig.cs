@@ -45,7 +45,10 @@ public sealed record QuantisationConfig
             _ => false,
         };
 
-    /// <summary>Returns the bits per element and per parameter. The latter is 0 if elements are not packed.</summary>
+    /// <summary>
+    /// Returns how a quantised tensor packs parameters into integers: the usable bits per integer, and the bits per
+    /// parameter. The latter is 0 if the tensor is not packed.
+    /// </summary>
     private (int Container, int Bits) GetPacking(ReadOnlySpan<char> name, ReadOnlySpan<char> suffix, string dtype)
     {
         var container = dtype switch

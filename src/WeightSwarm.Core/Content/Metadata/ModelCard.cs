@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// The "license" (a value or list), "license_name" and related models declared in the front matter of a model card
-/// (README.md); the first two are empty if absent. Only top-level keys are read, line by line, so invalid YAML
-/// elsewhere in the card does not matter.
+/// The licence and related models declared in the YAML front matter of a model card (README.md). <c>Licences</c> comes
+/// from "license" (a value or list) and <c>LicenceName</c> from "license_name"; each is empty if absent. Only top-level
+/// keys are read, line by line, so invalid YAML elsewhere in the card does not matter.
 /// </summary>
 public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceName)
 {

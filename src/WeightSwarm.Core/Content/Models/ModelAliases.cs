@@ -20,7 +20,10 @@ public sealed record GitRef(string Name, bool IsTag, long SeenMs)
     };
 }
 
-/// <summary>The other names of a catalogue entry. Immutable, and small enough to be part of the entry.</summary>
+/// <summary>
+/// Alternative names for a catalogued model: Git branches and tags, and other model names. Immutable, and small enough
+/// to be stored in the model's catalogue entry.
+/// </summary>
 /// <param name="Refs">The references that pointed at its revision, starting with the one it was added by.</param>
 /// <param name="Names">Other names of the model, such as the one it had before it was renamed.</param>
 public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<string> Names)
@@ -61,7 +64,10 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
     public ModelAliases Add(ModelAliases newer) =>
         Create(Refs.Take(1).Concat(newer.Refs).Concat(Refs), newer.Names.Concat(Names));
 
-    /// <summary>Drops the names outside a curator's scope, which is a prefix of model names.</summary>
+    /// <summary>
+    /// Removes the alternative model names that do not start with <paramref name="scope"/>, the name prefix under which
+    /// the signer is allowed to add models.
+    /// </summary>
     public ModelAliases LimitToScope(string scope) =>
         Names.RemoveAll(name => !name.StartsWith(scope, StringComparison.Ordinal)) is var names
         && names.Length == Names.Length ? this : Create(Refs, names);

@@ -12,9 +12,9 @@ public static class ModelReferenceResolver
     private const int MaxSuggestions = 3, MinRevisionLength = 4;
 
     /// <summary>
-    /// Returns the matching entries, or none. Tries in order: an exact name, name@revision or info-hash prefix; a
-    /// case-insensitive name or hub address; a former name; the model name without its organisation. These may be
-    /// followed by a revision prefix, a recorded branch or tag, or the tag of a model adopted from Ollama.
+    /// Returns the catalogue entries that match a user's text, if any. Tries in order: an exact name, name@revision or
+    /// info-hash prefix; a case-insensitive name or Hugging Face URL; a former name; the name without its organisation.
+    /// A name may be followed by a revision prefix, a recorded Git branch or tag, or an Ollama tag.
     /// </summary>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries)
     {
@@ -44,8 +44,8 @@ public static class ModelReferenceResolver
     }
 
     /// <summary>
-    /// Returns the entries of the revision at which a branch or tag was last seen, given the entries of one model.
-    /// Returns none if it is not recorded.
+    /// Given one model's catalogue entries, returns those for the commit that a Git branch or tag most recently pointed
+    /// at. Returns none if no entry records that branch or tag.
     /// </summary>
     public static ImmutableArray<Entry> FindByRef(IReadOnlyCollection<Entry> entries, string name)
     {
@@ -63,7 +63,10 @@ public static class ModelReferenceResolver
             || ModelName.IsCommit(commit) && entry.Model == one.Model && entry.Revision.Split('+')[0] == commit)];
     }
 
-    /// <summary>Drops entries that have only some of a commit's files if another entry has all of them.</summary>
+    /// <summary>
+    /// Removes catalogue entries that contain only some files of a Git commit, if another entry contains that whole
+    /// commit.
+    /// </summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Extent != GitCommitFileCoverage.Commit
         && found.Any(complete => complete.Extent == GitCommitFileCoverage.Commit && complete.Model == entry.Model
@@ -85,7 +88,10 @@ public static class ModelReferenceResolver
             wanted, entries.Select(entry => entry.Model), name => ComputeDistance(name, wanted, hasSlash));
     }
 
-    /// <summary>Formats an entry as NAME@REVISION with a shortened commit, which is valid search text.</summary>
+    /// <summary>
+    /// Formats a catalogue entry as NAME@REVISION, with a commit hash cut to 12 digits. Users can type the result to
+    /// refer to the model.
+    /// </summary>
     public static string FormatShortName(Entry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 

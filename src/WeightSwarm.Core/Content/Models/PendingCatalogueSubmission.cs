@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A local model that this node's owner has submitted to the catalogue. It is stored locally even after the gossiped
-/// proposals for it expire.
+/// A local model that this node's owner has asked to have added to the network's catalogue. The request is kept on this
+/// node even after the gossip records that announce it expire.
 /// </summary>
 /// <param name="Entry">The entry to propose or to catalogue.</param>
 /// <param name="OfferedMs">When the owner offered it, Unix milliseconds.</param>

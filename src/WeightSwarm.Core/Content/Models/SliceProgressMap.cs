@@ -3,9 +3,10 @@ using System.Numerics;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// An immutable bitmap, least significant bit first, of the parts of a model slice that a fetching node reports stored
-/// and verified. A part is one piece or, in a slice of over <see cref="MaxParts"/> pieces, a run of consecutive pieces;
-/// the last may be shorter. Pieces arrive in any order, so larger parts would hide fetch progress.
+/// An immutable bitmap of how much of a model slice a node reports as downloaded and verified. Each bit, least
+/// significant first, covers one part, normally a single torrent piece. In a slice of over <see cref="MaxParts"/>
+/// pieces, a part is a run of consecutive pieces, and the last run may be shorter. Parts are kept small because pieces
+/// arrive in any order, so large parts would hide progress.
 /// </summary>
 public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
 {
@@ -55,11 +56,11 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>Whether the given part of the model slice is marked as downloaded.</summary>
     public bool Contains(int part) => part >> 3 < _bits.Length && (_bits[part >> 3] >> (part & 7) & 1) != 0;
 
-    /// <summary>Returns the parts that are in this map but not the other.</summary>
+    /// <summary>Returns this download progress bitmap without the bits that are set in the other.</summary>
     public SliceProgressMap Except(SliceProgressMap others) =>
         Combine(others, (mine, theirs) => (byte)(mine & ~theirs));
 
-    /// <summary>Returns the parts that are in either map.</summary>
+    /// <summary>Returns the bitwise OR of two download progress bitmaps.</summary>
     public SliceProgressMap Union(SliceProgressMap others) => Combine(others, (mine, theirs) => (byte)(mine | theirs));
 
     /// <inheritdoc/>

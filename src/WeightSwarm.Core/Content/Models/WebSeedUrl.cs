@@ -19,7 +19,10 @@ public sealed record WebSeedUrl
     /// <summary>The host name, or IP address without brackets.</summary>
     public string Host => _prefix.DnsSafeHost;
 
-    /// <summary>Parses an origin. On failure, returns null and an error phrase to append to the URL.</summary>
+    /// <summary>
+    /// Parses the base URL of a model's files. On failure, returns null and sets <paramref name="error"/> to a phrase
+    /// such as "is not an absolute URL".
+    /// </summary>
     public static WebSeedUrl? Parse(string text, out string error)
     {
         error = Validate(text, out var uri);
@@ -31,8 +34,8 @@ public sealed record WebSeedUrl
         _prefix.AbsoluteUri + string.Join('/', path.Split('/').Select(Uri.EscapeDataString)), UriKind.Absolute);
 
     /// <summary>
-    /// Returns the parent URL, which is the BEP 19 web seed for a torrent with this name. Returns null if the origin's
-    /// last folder has a different name.
+    /// Returns the web seed URL (BEP 19) for a torrent with the given name. Clients append the torrent's name, so this
+    /// is the URL without its last segment. Returns null if that segment is not the name.
     /// </summary>
     public Uri? GetWebSeedUrl(string name)
     {

@@ -23,7 +23,10 @@ internal static class StreamEvictionPolicy
 {
     private const int ProtectedByRange = 4, ProtectedByLatency = 8, ProtectedByDelivery = 4;
 
-    /// <summary>Returns the stream to close; null if all are protected. The secret picks protected ranges.</summary>
+    /// <summary>
+    /// Returns the incoming stream to close; null if all are protected from eviction. <paramref name="secret"/> seeds
+    /// the choice of protected IP address ranges, so that an attacker cannot predict it.
+    /// </summary>
     public static SessionId? Choose(IReadOnlyCollection<StreamEvictionCandidate> candidates, ulong secret)
     {
         var left = candidates.OrderBy(g => g.Session).ToList();

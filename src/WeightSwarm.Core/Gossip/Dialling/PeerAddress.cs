@@ -9,11 +9,11 @@ internal enum PeerTrustLevel
 {
     /// <summary>The node is unknown, or is new and not yet trusted.</summary>
     None,
-    /// <summary>A node record lists the address.</summary>
+    /// <summary>The address belongs to a known network member that is no longer new and untrusted.</summary>
     Known,
     /// <summary>The address responded in a previous run.</summary>
     Reached,
-    /// <summary>The node was one of the longest-lived neighbours in a previous run.</summary>
+    /// <summary>Before the last restart, the peer was one of this node's longest-connected gossip neighbours.</summary>
     Anchor,
 }
 
@@ -27,7 +27,10 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
     public PeerTrustLevel Trust { get; set; }
     /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
-    /// <summary>Whether the address is from an invite or earlier run, and so is kept without a node record.</summary>
+    /// <summary>
+    /// Whether the address came from an invite or was saved before a restart. Such an address is kept even if no
+    /// network member advertises it.
+    /// </summary>
     public bool Invited { get; } = invited;
     /// <summary>Whether the address is from the untrusted DHT and no response or node record confirms it.</summary>
     public bool Unconfirmed { get; set; }

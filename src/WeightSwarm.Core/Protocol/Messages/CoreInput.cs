@@ -18,8 +18,8 @@ public abstract record CoreInput
     public sealed record SessionOpened(SessionId Session, NodeId Peer, bool Outbound, IPEndPoint Remote) : CoreInput
     {
         /// <summary>
-        /// Whether the peer supports the private-network membership proof. False for a dialled peer that would treat
-        /// one as a protocol violation.
+        /// Whether the peer understands the handshake message that proves membership of a private network. False if
+        /// this node dialled a peer that would treat that message as a protocol violation.
         /// </summary>
         public bool PeerAcceptsProof { get; init; } = true;
 
@@ -59,7 +59,7 @@ public abstract record CoreInput
         /// <summary>Whether to dial the addresses immediately, even if earlier dials failed.</summary>
         public bool DialNow { get; init; }
 
-        /// <summary>Addresses that the bootstrap host name used to resolve to; forgotten if unreachable.</summary>
+        /// <summary>Outdated IP addresses of a bootstrap peer's host name. They are dropped if unreachable.</summary>
         public IReadOnlyList<IPEndPoint> Replaced { get; init; } = [];
     }
 
@@ -72,7 +72,10 @@ public abstract record CoreInput
     /// </summary>
     public sealed record AddressesDiscovered(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
 
-    /// <summary>Peer state saved by the previous run. Must precede the restored records.</summary>
+    /// <summary>
+    /// Supplies what this node knew about its peers before it restarted. Must be sent before
+    /// <see cref="RecordsRestored"/>.
+    /// </summary>
     public sealed record PeersRestored(SavedPeerState Run) : CoreInput;
 
     /// <summary>Signed records that were saved before the last restart have been loaded.</summary>
@@ -98,8 +101,9 @@ public abstract record CoreInput
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
-        /// The model slices being fetched whose size is already subtracted from the available space, by model id. Null
-        /// means all of them. A fetch that has just started may be missing, because its model must be opened first.
+        /// The model slices being fetched for which disk space is already reserved, by model id. The reported available
+        /// space excludes them. Null means that every fetch has its reservation; a new fetch gets one only after its
+        /// model has been opened.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, SliceSet>? Reserved { get; init; }
 
@@ -125,15 +129,22 @@ public abstract record CoreInput
     /// <summary>An HTTP client has finished reading model slices, or has disconnected.</summary>
     public sealed record SliceReadEnded(SliceReadRequest Read) : CoreInput;
 
-    /// <summary>The previous run's read cache index. Must arrive before pinned models and stored slices do.</summary>
+    /// <summary>
+    /// Supplies the list of model slices that were cached for HTTP clients before the daemon restarted. Must be sent
+    /// before the events that report pinned models and stored slices.
+    /// </summary>
     public sealed record CacheRestored(IReadOnlyList<CachedSliceRecency> Saved) : CoreInput;
 
-    /// <summary>The node's owner has added a model, so its cached slices become regular, advertised replicas.</summary>
+    /// <summary>
+    /// The node's owner has added a model. Any of its slices that were only cached for HTTP clients now become replicas
+    /// and are advertised to other nodes.
+    /// </summary>
     public sealed record ModelAdded(Hash256 Model) : CoreInput;
 
     /// <summary>
-    /// A download needs <paramref name="Bytes"/> more space in a donated folder, whose slices <paramref name="From"/>
-    /// lists. Starts at most one round of cache evictions, so the I/O layer resends it until the download fits.
+    /// Asks to evict cached model slices, because a download needs <paramref name="Bytes"/> more space in a donated
+    /// folder. <paramref name="From"/> lists the slices in that folder. Each event starts at most one round of
+    /// evictions, so the daemon repeats it until the download fits.
     /// </summary>
     public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
 
@@ -145,7 +156,10 @@ public abstract record CoreInput
     /// <summary>Every torrent piece of a model slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>This node has these model slices, from an earlier run or in the user's own seeded files.</summary>
+    /// <summary>
+    /// Reports model slices that are already on this node's disks: stored before the last restart, or part of the
+    /// user's own model files.
+    /// </summary>
     public sealed record HeldSlicesReported(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>
@@ -155,8 +169,8 @@ public abstract record CoreInput
     public sealed record StartupLoadCompleted : CoreInput;
 
     /// <summary>
-    /// Reports whether the I/O layer still has to scan its folders for replicas that are missing from its database. No
-    /// fetch starts until that scan or the waiting period after startup has ended.
+    /// Reports whether the daemon still has to search its disks for replicas that its database does not list. Fetches
+    /// wait until the search ends, but no longer than the waiting period after startup.
     /// </summary>
     public sealed record ReplicaSearchStateChanged(bool IsPending) : CoreInput;
 
@@ -169,7 +183,10 @@ public abstract record CoreInput
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
     public sealed record ModelDropped(Hash256 Model) : CoreInput
     {
-        /// <summary>Whether a fault caused the drop. If so, cached slices are still cached after recovery.</summary>
+        /// <summary>
+        /// Whether the node stopped serving the model because of an error. If so, its cached slices stay marked as
+        /// cached, so that they do not come back as replicas after recovery.
+        /// </summary>
         public bool IsFault { get; init; }
     }
 
@@ -193,8 +210,8 @@ public abstract record CoreInput
     public sealed record WantedModelsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// A challenge ended in which another node had to prove that it has a model slice. That node may also plan to
-    /// delete its own copy: <paramref name="TicketMs"/> is when it says it announced this, or 0 if it has not.
+    /// The result of challenging another node to prove that it stores a model slice. <paramref name="TicketMs"/> is the
+    /// time at which that node says it announced a plan to delete its own copy; 0 if it has no such plan.
     /// </summary>
     public sealed record PossessionChallengeEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)

@@ -17,17 +17,23 @@ public sealed record ReplicaAuditHistory
     public string Fault { get; init; } = "";
     /// <summary>When the audited node first denied having a model slice that it advertises.</summary>
     public long DeniedMs { get; init; }
-    /// <summary>Start time of the process that denied having the model slice, by the audited node's clock.</summary>
+    /// <summary>
+    /// The audited daemon's start time, by its own clock, as of when it denied having the model slice. Used to detect
+    /// that it has restarted since.
+    /// </summary>
     public long DeniedStartMs { get; init; }
-    /// <summary>When a restart of the audited node last triggered a burst of audits.</summary>
+    /// <summary>When this replica was last selected for extra audits because its node had restarted.</summary>
     public long RestartMs { get; init; }
-    /// <summary>Number of consecutive Merkle leaves proven since the last audit failure.</summary>
+    /// <summary>
+    /// Number of data blocks (Merkle leaves) that have passed audits since the replica last failed one. Once enough
+    /// have passed, the failure is cleared.
+    /// </summary>
     public int LeavesSince { get; init; }
     /// <summary>Number of audit challenges passed.</summary>
     public int Passes { get; init; }
     /// <summary>Number of challenges answered with wrong bytes, or by denying an advertised model slice.</summary>
     public int Fails { get; init; }
-    /// <summary>Challenges with an inconclusive answer: neither a proof nor a denial.</summary>
+    /// <summary>Number of audits in which the node neither proved nor denied having the model slice.</summary>
     public int Unknown { get; init; }
     /// <summary>Challenges not answered in time.</summary>
     public int Offline { get; init; }

@@ -12,7 +12,9 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
 {
     internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
-    /// <summary>Encodes the challenge. Older nodes read it as an empty Merkle challenge and do not answer.</summary>
+    /// <summary>
+    /// Encodes the challenge for sending. Older nodes read it as a request for zero Merkle proofs and do not answer.
+    /// </summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -20,7 +22,9 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
         return message;
     }
 
-    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
+    /// <summary>
+    /// Decodes a timed hash challenge; null if a field is out of range or the message is another kind of challenge.
+    /// </summary>
     public static TimedHashChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head && message.Leaves == 0
         && message.Spans is >= 1 and <= TimedHashRangeSelector.MaxSpans
@@ -28,10 +32,12 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
             : null;
 }
 
-/// <summary>The outcome of a timed challenge.</summary>
+/// <summary>The outcome of challenging a peer to hash parts of a stored model slice within a time limit.</summary>
 public enum TimedHashOutcome
 {
-    /// <summary>No answer or an inconclusive one, for example from a version without timed challenges.</summary>
+    /// <summary>
+    /// The peer gave no answer or an inconclusive one, for example because its version does not support this challenge.
+    /// </summary>
     Unknown,
     /// <summary>The correct hash arrived in time, so the peer stores the data itself.</summary>
     InTime,
@@ -43,7 +49,10 @@ public enum TimedHashOutcome
     Different,
 }
 
-/// <summary>Creates and checks signed answers to timed tests that a peer itself stores a model slice.</summary>
+/// <summary>
+/// Creates and checks signed answers to timed storage challenges. In these, a peer must hash parts of a model slice
+/// quickly enough to show that the data is on its own disk.
+/// </summary>
 public static class TimedHashAnswer
 {
     // Read speed of an ordinary hard disk. Provers are allowed three times as long.
@@ -59,7 +68,8 @@ public static class TimedHashAnswer
     public static long GetTimeLimitMs(long bytes) => RoundTripMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
 
     /// <summary>
-    /// Creates a signed answer. The state Held requires a hash: the SHA-256 of the nonce and the requested byte ranges.
+    /// Creates a signed answer to a timed storage challenge. If the answer says that the model slice is stored here,
+    /// <paramref name="hash"/> must be the SHA-256 of the nonce and the requested byte ranges.
     /// </summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, TimedHashChallenge challenge, V1.AnswerState state, Hash256? hash)
@@ -71,8 +81,9 @@ public static class TimedHashAnswer
     }
 
     /// <summary>
-    /// Checks an answer against the hash of the challenger's own spans. <paramref name="isLate"/> means that it took
-    /// longer than <see cref="GetTimeLimitMs"/>. Never throws, even on malformed input.
+    /// Compares the hash in a peer's answer with this node's own hash of the same byte ranges.
+    /// <paramref name="isLate"/> means that the answer took longer than <see cref="GetTimeLimitMs"/>. Never throws,
+    /// even on malformed input.
     /// </summary>
     public static TimedHashOutcome Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, TimedHashChallenge challenge,

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// Computes the fingerprint's modular product over a range of ids, in two independent chains so that the CPU can
-/// overlap the multiplications.
+/// Computes the fingerprint of a range of record ids, as a modular product. Keeps two independent running products so
+/// that the CPU can overlap the multiplications.
 /// </summary>
 internal struct RangeFingerprintAccumulator(RangeFingerprintKey key) : IIndexRangeVisitor
 {

@@ -4,8 +4,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// The key for a session's fingerprints. The fingerprint of a set of ids combines their count with the product of (z +
-/// low + y * high) modulo 2^127 - 1, where low and high are the halves of each id (Lipton, Fingerprinting sets, 1989).
+/// The per-session key with which two nodes hash their sets of record ids to find out whether they differ. A set's hash
+/// (fingerprint) combines its size with the product of (z + low + y * high) modulo 2^127 - 1. Here y and z are the key,
+/// and low and high are the halves of each id (Lipton, Fingerprinting sets, 1989).
 /// </summary>
 /// <remarks>
 /// Sums of hashes cached in the tree would be insecure: a key that lasts a day is known to all of that day's peers, who
@@ -30,8 +31,8 @@ public sealed class RangeFingerprintKey
     internal UInt128 Z { get; }
 
     /// <summary>
-    /// Whether fingerprints use the id sums cached in the record index. This is fast, but crafted ids can defeat it, so
-    /// it is only for nodes that all run in one process.
+    /// Whether a set of records is fingerprinted by the cached sum of its ids instead of by a scan. This is fast, but
+    /// an attacker could craft ids that collide, so it is only for nodes that all run in one process.
     /// </summary>
     internal bool IsTrusting { get; }
 

@@ -2,7 +2,9 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Compares a peer's sorted ids in a range with the local items in that range.</summary>
+/// <summary>
+/// Compares a peer's sorted record ids with this node's records in the same range, to find what each side lacks.
+/// </summary>
 internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) : IIndexRangeVisitor
 {
     private readonly bool[] _found = new bool[theirs.Length];
@@ -47,7 +49,7 @@ internal readonly struct RecordIdCollector(List<Hash256> ids) : IIndexRangeVisit
         foreach (ref readonly RecordIndexItem item in run) ids.Add(item.Id);
     }
 
-    /// <summary>The ids, ascending, 32 bytes each.</summary>
+    /// <summary>Serialises the collected record ids in ascending order, 32 bytes each.</summary>
     public readonly byte[] ToBytes()
     {
         ids.Sort();

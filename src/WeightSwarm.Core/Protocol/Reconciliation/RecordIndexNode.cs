@@ -31,11 +31,11 @@ internal abstract class RecordIndexNode
 
     public abstract RecordIndexItem GetAt(long rank);
 
-    /// <summary>Visits the items with ranks in [from, to).</summary>
+    /// <summary>Visits the items at positions [from, to) of this subtree, in sort order.</summary>
     public abstract void Visit<TVisitor>(long from, long to, ref TVisitor visitor)
         where TVisitor : struct, IIndexRangeVisitor;
 
-    /// <summary>Sums the ids with ranks in [from, to), modulo 2^128.</summary>
+    /// <summary>Sums the record ids at positions [from, to) of this subtree, modulo 2^128.</summary>
     public abstract UInt128 SumRange(long from, long to);
 
     protected static UInt128 GetTerm(in RecordIndexItem item) => item.Id.High;

@@ -2,7 +2,10 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>A reconciliation index for each catalogue shard (bucket), and one for records in no shard.</summary>
+/// <summary>
+/// The indexes used to find which gossip records differ between this node and a peer. There is one per shard of the
+/// model catalogue, and one for records that belong to no shard.
+/// </summary>
 internal sealed class CatalogueShardRecordIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordReconciliationIndex> _buckets = [];

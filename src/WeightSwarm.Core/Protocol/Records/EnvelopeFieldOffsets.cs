@@ -3,8 +3,8 @@ using Google.Protobuf;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The positions of an envelope's fields within its bytes. A node keeps tens of thousands of records, so it stores
-/// their bytes once instead of copying each field.
+/// The positions of a signed gossip record's fields within its serialised bytes. A node keeps tens of thousands of
+/// records, so it stores their bytes once instead of copying each field.
 /// </summary>
 internal readonly record struct EnvelopeFieldOffsets(
     EnvelopeFieldOffsets.FieldPosition Author, EnvelopeFieldOffsets.FieldPosition Subject,

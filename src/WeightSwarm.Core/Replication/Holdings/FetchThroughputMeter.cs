@@ -35,7 +35,10 @@ internal sealed class FetchThroughputMeter
     public void Add(long bytes, bool isComplete) =>
         (_bytes, _slices) = (_bytes + bytes, _slices + (isComplete ? 1 : 0));
 
-    /// <summary>Returns what this node fetches in one planning interval at the measured rate.</summary>
+    /// <summary>
+    /// Estimates the bytes and model slices that this node can fetch between two runs of the replication planner, at
+    /// the measured rate.
+    /// </summary>
     public FetchThroughput Get(TimingProfile timings)
     {
         var intervals = Math.Max((double)_busyMs / timings.PlanMs, 1.0 / MaxExtrapolation);

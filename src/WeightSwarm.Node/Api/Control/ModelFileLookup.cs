@@ -11,8 +11,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Finds the model for a command that reads its files. Unlike <see cref="ModelLookup"/>, used by commands that change a
-/// model, it resolves an ambiguous name: it prefers the main branch and the entry that has the requested files.
+/// Finds the model for a command that reads its files. If the name is ambiguous, prefers the main branch and the
+/// catalogue entry that has the requested files. Commands that change a model use <see cref="ModelLookup"/> instead,
+/// which does not guess.
 /// </summary>
 internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
 {
@@ -52,8 +53,9 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     }
 
     /// <summary>
-    /// Groups catalogue entries by commit, most recent head of main first, and drops commits of other branches, tags
-    /// and pull requests. Entries without a Git ref cannot be ordered, and form one last group.
+    /// Groups catalogue entries by Git commit, keeping the commits that were once the head of main, most recent first.
+    /// Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref cannot be
+    /// ordered, and form one last group.
     /// </summary>
     internal static List<ImmutableArray<Entry>> ListFormerMains(ImmutableArray<Entry> entries)
     {
@@ -70,8 +72,8 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     }
 
     /// <summary>
-    /// Returns the first revision that has the quantisation, or a file for every pattern. A pattern that matches
-    /// nothing in any revision is ignored, as it is for a single model.
+    /// Returns the first model revision that has the requested quantisation, or a matching file for every glob. Globs
+    /// that match nothing in any revision are ignored.
     /// </summary>
     /// <exception cref="ControlException">Nothing matches, no single revision has all the matches, or a file list is
     /// unavailable.</exception>
@@ -98,7 +100,10 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
             : throw ModelLookup.CreateAmbiguousError(name, [.. partial.SelectMany(one => one.Entries)]);
     }
 
-    /// <summary>Keeps the matches on the main branch. If none: the newest with <c>orLatest</c>, else all.</summary>
+    /// <summary>
+    /// Narrows a model's catalogue entries to those on the main Git branch. If none is on main, returns the most
+    /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
+    /// </summary>
     private static ImmutableArray<Entry> PreferMain(SwarmSnapshot? swarm, ImmutableArray<Entry> found, bool orLatest)
     {
         if (found.Any(entry => entry.Model != found[0].Model)) return found;
@@ -129,7 +134,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
                 .Select(p => new FileGlob(p))]);
     }
 
-    /// <summary>Returns the entries' file paths and, if a file list is unavailable, the reason.</summary>
+    /// <summary>Lists the file paths of the given models. If a file list is unavailable, also returns why.</summary>
     private async Task<(ILookup<Hash256, string> Paths, string Problem)> ReadPathsAsync(
         ImmutableArray<Entry> entries, CancellationToken cancellation)
     {

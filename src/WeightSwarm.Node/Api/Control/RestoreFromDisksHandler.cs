@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Api.Control;
 public static class RestoreFromDisksHandler
 {
     /// <summary>
-    /// Restores a model from the given disks into a folder, or verifies that folder. If some data is on none of the
-    /// disks, returns the missing ranges and a result without the restore's details. Accesses the folder with the
+    /// Restores a model from the given disks into a folder, or verifies that folder. If the disks lack some data,
+    /// returns the missing byte ranges, and the result names only the model and folder. Accesses the folder with the
     /// permissions of <c>user</c>, unless that is null.
     /// </summary>
     /// <exception cref="ControlException">The request cannot be carried out.</exception>

@@ -18,7 +18,8 @@ internal sealed class LocalNetwork(Clock clock, Func<IReadOnlyList<LocalNetworkI
     public LocalNetwork(Clock clock) : this(clock, LocalNetworkInterface.ReadAll) { }
 
     /// <summary>
-    /// Whether an address is private or on a subnet of this machine. Labs, and homes with IPv6, use public addresses.
+    /// Whether an address is on the local network: private, or on one of this machine's subnets. Subnets are checked
+    /// because some LANs, such as labs and homes with IPv6, use public addresses.
     /// </summary>
     public bool Contains(IPAddress address) => _private.Allows(address)
         || GetInterfaces().Any(link => link.Addresses.Any(own => own.SharesSubnetWith(Unmap(address))));

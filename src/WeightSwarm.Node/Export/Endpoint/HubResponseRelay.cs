@@ -6,7 +6,10 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Copies the fallback hub's response to a client.</summary>
+/// <summary>
+/// Forwards a response from the upstream Hugging Face server to an HTTP client whose request this node could not serve
+/// itself.
+/// </summary>
 internal static class HubResponseRelay
 {
     private const int BufferBytes = 128 << 10, MaxListingBytes = 16 << 20;
@@ -28,7 +31,7 @@ internal static class HubResponseRelay
         || response.Content.Headers.NonValidated.TryGetValues(name, out values)
             ? HuggingFaceResponseWriter.ToHeaderValue(values.ToString()) : null;
 
-    /// <summary>Replaces the client's status and headers with the hub's.</summary>
+    /// <summary>Copies the upstream Hugging Face server's status and headers to the client's response.</summary>
     public static void WriteHeaders(HttpContext context, HubFallbackResponse hub)
     {
         context.Response.Clear();
@@ -45,7 +48,7 @@ internal static class HubResponseRelay
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
     }
 
-    /// <summary>Streams the hub's body to the client.</summary>
+    /// <summary>Streams the upstream Hugging Face server's response body to the client.</summary>
     /// <exception cref="IOException">The hub's connection failed or stalled.</exception>
     public static async Task WriteBodyAsync(HttpContext context, HttpResponseMessage response, TimeProvider time)
     {
@@ -70,13 +73,13 @@ internal static class HubResponseRelay
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            throw new IOException("the fallback hub stopped sending");
+            throw new IOException("the upstream Hugging Face server stopped sending data");
         }
     }
 
     /// <summary>
-    /// Reads a file listing and removes its Xet hashes, with which clients would bypass this node for catalogued files
-    /// too. Returns null if the body is not a listing.
+    /// Reads a Hugging Face file listing and removes its "xetHash" fields. With those, clients would download from
+    /// Hugging Face's Xet storage, even files that this node can serve. Returns null if the body is not a listing.
     /// </summary>
     /// <exception cref="HttpRequestException">The body is too large or incomplete.</exception>
     public static async Task<JsonArray?> ReadListingAsync(HttpResponseMessage response, CancellationToken cancellation)

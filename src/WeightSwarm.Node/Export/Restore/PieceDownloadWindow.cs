@@ -3,8 +3,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Chooses which of a download's pieces are wanted at a time, so that a buffer of fixed size is enough for any model.
-/// The window is spread evenly over the slices, so that all holders send at once and a slow one cannot fill it.
+/// Limits a download to a sliding window of torrent pieces, so that a fixed-size buffer is enough for any model. The
+/// window takes pieces evenly from all model slices. All nodes that store them can therefore send concurrently, and a
+/// slow one cannot occupy the whole window.
 /// </summary>
 internal sealed class PieceDownloadWindow
 {
@@ -24,13 +25,16 @@ internal sealed class PieceDownloadWindow
 
     private sealed record PerSlicePieceQueue(SortedSet<int> Waiting, List<int> Active);
 
-    /// <summary>The pieces in the window.</summary>
+    /// <summary>The torrent pieces currently selected for download.</summary>
     public IEnumerable<int> Active => _slices.Values.SelectMany(slice => slice.Active);
 
-    /// <summary>Removes a piece of the window that has been delivered.</summary>
+    /// <summary>Removes a delivered piece from those selected for download, making room for another.</summary>
     public void Complete(int piece) => _slices[piece / _piecesPerSlice].Active.Remove(piece);
 
-    /// <summary>Adds waiting pieces until the window is full. Slices with no online source come last.</summary>
+    /// <summary>
+    /// Selects more pieces for download, up to the buffer's capacity. Pieces of model slices that no online source has
+    /// (<paramref name="sourceless"/>) come last.
+    /// </summary>
     public void Fill(SliceSet sourceless)
     {
         foreach (var (_, queue) in _slices.Where(slice => sourceless.Contains(slice.Key)))

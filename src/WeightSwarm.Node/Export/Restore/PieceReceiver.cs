@@ -8,7 +8,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Requests the pieces that a restore's staging folder lacks from the daemon, and writes them. Runs in the CLI.
+/// The CLI side of a model restore. Asks the daemon for the torrent pieces that are still missing, and writes them to
+/// the staging folder.
 /// </summary>
 internal sealed class PieceReceiver(
     AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreFileSelection selection,
@@ -23,7 +24,10 @@ internal sealed class PieceReceiver(
     private TransferDownload? _download;
     private long _doneBytes;
 
-    /// <summary>Completes when every piece is staged, and returns the bytes that the daemon downloaded.</summary>
+    /// <summary>
+    /// Receives pieces from the daemon until the restore's staging folder has all that are needed. Returns the number
+    /// of bytes that the daemon downloaded.
+    /// </summary>
     /// <exception cref="ControlException">The target volume is full or faulty.</exception>
     /// <exception cref="RpcException">The daemon cannot get a piece. Those that arrived are kept.</exception>
     public async Task<long> ReceiveAsync(CancellationToken cancellation)

@@ -16,8 +16,9 @@ namespace WeightSwarm.Node.Export.Restore;
 internal sealed class RestoreBuffer : IDisposable
 {
     /// <summary>
-    /// BitTorrent engine settings that disable uploads, because sent pieces are deleted without the engine's knowledge,
-    /// and keep peers connected when all wanted pieces have arrived, because reconnecting takes up to 30 seconds.
+    /// BitTorrent engine settings for a buffered restore. Uploads are disabled, because pieces are deleted without the
+    /// engine's knowledge once sent to the CLI. Peers stay connected between batches of pieces, because reconnecting
+    /// takes up to 30 seconds.
     /// </summary>
     public static readonly ImmutableArray<string> EngineSettings =
         ["unchoke_slots_limit=0", "allowed_fast_set_size=0", "close_redundant_connections=0"];
@@ -72,7 +73,7 @@ internal sealed class RestoreBuffer : IDisposable
             "fewer files at a time with --files, or into a folder that belongs to the daemon's user");
     }
 
-    /// <summary>The folder that the engine writes to.</summary>
+    /// <summary>The temporary folder to which the BitTorrent engine writes downloaded pieces.</summary>
     public RestoreStagingFolder Staging { get; }
 
     public bool IsComplete => _sender.Missing.Count == 0;
@@ -93,7 +94,7 @@ internal sealed class RestoreBuffer : IDisposable
         return priorities;
     }
 
-    /// <summary>Sends the pieces that have arrived, and has the engine fetch others in their place.</summary>
+    /// <summary>Sends the downloaded pieces to the CLI, and has the BitTorrent engine fetch the next ones.</summary>
     /// <exception cref="ControlException">The state folder's disk is faulty.</exception>
     public async Task ForwardAsync(ITorrentEngine engine, TorrentStatus status, CancellationToken cancellation)
     {

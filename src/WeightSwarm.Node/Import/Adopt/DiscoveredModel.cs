@@ -16,7 +16,10 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <param name="Path">Absolute path.</param>
 public sealed record ToolCacheFolder(string Tool, string Path)
 {
-    /// <summary>LM Studio's model folder, resolved, if it is this folder or overlaps it; otherwise empty.</summary>
+    /// <summary>
+    /// The resolved path of LM Studio's model folder. Empty unless it is the same as this folder, or one contains the
+    /// other.
+    /// </summary>
     internal string LmStudioRoot { get; init; } = "";
 }
 
@@ -43,7 +46,10 @@ public sealed record DiscoveredModel
     /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
     public required string Path { get; init; }
 
-    /// <summary>Whether each file is stored below <see cref="Path"/> under the path it has in the model.</summary>
+    /// <summary>
+    /// Whether <see cref="Path"/> holds the model's files under their original relative paths, rather than in a
+    /// program-specific layout.
+    /// </summary>
     public bool IsPlain { get; init; } = true;
 
     /// <summary>The model's files; empty if they could not be listed.</summary>
@@ -61,7 +67,10 @@ public sealed record DiscoveredModel
     /// <summary>Whether the model is known to have every file of the commit named by <see cref="Revision"/>.</summary>
     public bool IsCompleteCommit { get; init; }
 
-    /// <summary>Why the model may be the user's private work, as a phrase to follow its name; may be empty.</summary>
+    /// <summary>
+    /// The reason to suspect that the model is the user's unpublished work; may be empty. Messages print it after the
+    /// model's name.
+    /// </summary>
     public string PrivateReason { get; init; } = "";
 
     /// <summary>The model's tags in Ollama, starting with the one in <see cref="Source"/>.</summary>
@@ -77,8 +86,8 @@ public sealed record DiscoveredModel
     public string Title => Name.Length > 0 ? Name : Path;
 
     /// <summary>
-    /// Whether the text refers to this model. It may be the name or the name's last segment (ignoring case), its
-    /// name in Ollama, or the model's page URL. ':' and an Ollama tag, and '@' and a revision prefix, may follow.
+    /// Whether text typed by the user refers to this model. Accepts ORG/MODEL, MODEL, the model's name in Ollama or its
+    /// page URL, ignoring case. A name may be followed by :OLLAMA_TAG and by @REVISION, which may be abbreviated.
     /// </summary>
     public bool Matches(string text)
     {

@@ -10,9 +10,11 @@ internal enum SharingStatus
     Few,
     Safe,
     Shared,
-    /// <summary>This node shares the model, but no curator (a key allowed to add models) has accepted it.</summary>
+    /// <summary>
+    /// This node offers the model, but no one authorised to add models to the catalogue has accepted it.
+    /// </summary>
     Proposed,
-    /// <summary>The model is catalogued, but only other nodes track its health.</summary>
+    /// <summary>The model is in the catalogue, but this node does not track its replicas. Other nodes do.</summary>
     Unknown,
 }
 

@@ -37,7 +37,10 @@ internal sealed record LocallyAvailableModelFiles(
                 : hashes.Contains(file.Sha256));
     }
 
-    /// <summary>Returns the model slices contained entirely in the local files, or in the given paths.</summary>
+    /// <summary>
+    /// Returns the model slices whose files are all present locally. If <paramref name="among"/> is given, only those
+    /// paths count as present.
+    /// </summary>
     public SliceSet GetSlices(IEnumerable<string>? among = null)
     {
         var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);

@@ -24,7 +24,7 @@ internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origi
 
     private readonly GitCommitFetcher _source = new(clock);
 
-    /// <summary>Whether to wait out a hub's rate limit, which takes minutes.</summary>
+    /// <summary>Whether to wait and retry when the server reports a rate limit. This can take minutes.</summary>
     public bool WaitsForRateLimit { get; init; }
 
     /// <summary>

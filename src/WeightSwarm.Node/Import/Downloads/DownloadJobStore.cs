@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Persists jobs across daemon restarts, one file per job.</summary>
+/// <summary>Persists model download jobs across daemon restarts, one file per job.</summary>
 internal sealed partial class DownloadJobStore(StateFolder state, ILogger<DownloadJobStore> log)
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
@@ -45,6 +45,6 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
     private string GetPath(int number) =>
         Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");
 
-    [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable job in {Path}: {Problem}")]
+    [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable download job in {Path}: {Problem}")]
     private partial void LogUnreadable(string path, string problem);
 }

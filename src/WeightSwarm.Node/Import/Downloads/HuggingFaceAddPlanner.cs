@@ -12,7 +12,9 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
 internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubConnectionInfo Access)
 {
-    /// <summary>The job that downloads the model; null for a preview, or if the model is already preserved.</summary>
+    /// <summary>
+    /// The job that downloads the model; null for a preview, or if the network already has the model.
+    /// </summary>
     public DownloadJob? Download { get; init; }
 }
 
@@ -23,13 +25,16 @@ internal sealed class HuggingFaceAddPlanner(
 {
     private const long RefsTimeoutMs = 5_000;
 
-    /// <summary>Returns the hub and the model that a request names, without contacting the hub.</summary>
+    /// <summary>Returns the model and the Hugging Face server that a request names, without network access.</summary>
     /// <exception cref="ControlException">The name is not a model, or this daemon may not contact the hub.</exception>
     public HuggingFaceModelReference Parse(HuggingFaceAddRequest request) =>
         HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Number)
             .WithRevision(request.Revision);
 
-    /// <summary>Looks a model up. See <see cref="HuggingFaceClient.WaitForRateLimit"/> for the callback.</summary>
+    /// <summary>
+    /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. For
+    /// <paramref name="waitForRateLimit"/>, see <see cref="HuggingFaceClient.WaitForRateLimit"/>.
+    /// </summary>
     /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
     public async Task<HubLookupResult> LookUpAsync(
         HuggingFaceAddRequest request, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
@@ -52,7 +57,7 @@ internal sealed class HuggingFaceAddPlanner(
             access with { Token = "" });
     }
 
-    /// <summary>Queries the hub for the other models that a planned model depends on.</summary>
+    /// <summary>Asks Hugging Face or its mirror which other models the model being added depends on.</summary>
     public async Task<RelatedModels> GetRelatedAsync(HubLookupResult found, CancellationToken cancellation)
     {
         using var client = CreateClient(found.Plan.Choice, found.Access, waitForRateLimit: null);

@@ -35,8 +35,8 @@ internal static class MailSender
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
             return new NotificationDeliveryResult(false, isAbsent
                 ? $"no response from {server}: install a mail server such as Postfix, or use a webhook"
-                : $"{server} rejected it: {e.Message.TrimEnd('.')}; the sender was {from}, which you can change " +
-                    "with notify.mail-from");
+                : $"{server} rejected the mail: {e.Message.TrimEnd('.')}; the sender was {from}, which you can " +
+                    "change with notify.mail-from");
         }
     }
 }

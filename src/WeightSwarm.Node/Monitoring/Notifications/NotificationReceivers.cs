@@ -6,7 +6,10 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// <summary>The notification receivers, added by commands or in the configuration. Thread-safe.</summary>
 internal sealed class NotificationReceivers(NodeStore store, LiveSettings settings)
 {
-    /// <summary>Returns all receivers, one per address; the configuration takes precedence.</summary>
+    /// <summary>
+    /// Returns the notification recipients from the configuration and those added by commands. If both have the same
+    /// address, only the configured one is returned.
+    /// </summary>
     public IReadOnlyList<NotificationRecipient> GetAll() =>
         [.. GetConfigured().Concat(store.Notices.ListReceivers()).DistinctBy(receiver => receiver.Address)];
 

@@ -11,9 +11,9 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 internal static class NotificationScheduler
 {
     /// <summary>
-    /// Returns the alert changes that are due to be sent to a receiver now; null if there are none.
-    /// <paramref name="monotonicMs"/> is on the clock of <paramref name="seen"/>; <paramref name="nowMs"/> is Unix
-    /// time.
+    /// Returns the new and resolved alerts that should be sent to a recipient now; null if there are none.
+    /// <paramref name="monotonicMs"/> is the current time on the clock that <paramref name="seen"/> uses;
+    /// <paramref name="nowMs"/> is Unix time.
     /// </summary>
     public static AlertChanges? GetDueChanges(
         NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker seen, NotificationTimings times,
@@ -35,7 +35,9 @@ internal static class NotificationScheduler
         return new AlertChanges([.. raised], [.. resolved], present.Count(alert => !raised.Contains(alert)));
     }
 
-    /// <summary>Returns the receiver's history after the changes have been delivered.</summary>
+    /// <summary>
+    /// Returns a recipient's notification history, updated with the new and resolved alerts just sent.
+    /// </summary>
     public static NotificationHistory RecordDelivery(
         NotificationHistory history, AlertChanges changes, NotificationTimings times, long nowMs)
     {

@@ -14,8 +14,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>
-/// Checks whether this node's models can still be downloaded from their original URLs, and tells the network. Sends one
-/// report per planning period, because that is the rate that every daemon version relays.
+/// Checks whether this node's models can still be downloaded from their original URLs, and gossips the results. Sends
+/// one report per interval of the replication planner, because some daemon versions relay no more than that.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
     SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,
@@ -89,6 +89,6 @@ internal sealed partial class DownloadOriginMonitor(
     [LoggerMessage(2500, LogLevel.Information, "{Model} at its origin {Host}: {State} {Detail}")]
     private partial void LogChanged(string model, string host, DownloadOriginState state, string detail);
 
-    [LoggerMessage(2509, LogLevel.Error, "The check of the origin {Host} failed unexpectedly")]
+    [LoggerMessage(2509, LogLevel.Error, "Unexpected error while checking whether {Host} still serves a model")]
     private partial void LogUnexpected(string host, Exception problem);
 }

@@ -113,8 +113,8 @@ internal sealed partial class DhtPeerDiscovery(
     private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
 
     /// <summary>
-    /// Creates the filter for addresses found in the DHT. It stops strangers from making this node dial its owner's
-    /// LAN, unless the owner configured the DHT, which is then trusted.
+    /// Creates the filter for addresses found in the DHT. It rejects private addresses, so that strangers cannot make
+    /// this node dial its owner's LAN. They are allowed if the owner configured the DHT bootstrap nodes.
     /// </summary>
     private static OutboundAddressPolicy CreateAddressRule(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);

@@ -10,9 +10,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Manages this node's network membership; the node has none until it creates or joins a network. Creates the swarm
-/// core (the protocol state machine) for the event loop at that point and at each daemon start. Starts after the
-/// servers, once the ports are known.
+/// Manages this node's network membership; the node has none until it creates or joins a network. Starts the protocol
+/// state machine on creating or joining, and at every later daemon start. This service starts after the servers,
+/// because it needs their ports.
 /// </summary>
 internal sealed class NetworkMembershipService(
     StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,

@@ -108,7 +108,10 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
     private static HuggingFaceServerUrl? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
-    /// <summary>Returns a model URL's server; null for a non-URL or Hugging Face (so HF_ENDPOINT applies).</summary>
+    /// <summary>
+    /// Extracts the server from a model's page URL; null if the text is not a URL. Also returns null for Hugging Face's
+    /// own hosts, so that a mirror set in HF_ENDPOINT is used instead.
+    /// </summary>
     private static HuggingFaceServerUrl? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             && !_publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)

@@ -12,7 +12,7 @@ internal static class PieceHashCheck
     public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
         ComputeRoot(metainfo, piece, MerkleTree.HashLeaves(bytes));
 
-    /// <summary>Computes the hash of a piece from its leaf hashes.</summary>
+    /// <summary>Computes a torrent piece's hash from the hashes of its 16 KiB blocks (Merkle leaves).</summary>
     public static Hash256 ComputeRoot(Metainfo metainfo, int piece, ReadOnlySpan<byte> leaves) =>
         metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1
             ? MerkleTree.ComputeSmallFileRoot(leaves) : MerkleTree.ComputePieceHash(leaves, metainfo.PieceLength);

@@ -50,8 +50,8 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     private const int BufferBytes = 64 << 10;
 
     /// <summary>
-    /// Called with the size of each block that <see cref="CopyAsync"/> receives, to count and limit the traffic. A web
-    /// seed leaves it unset, because its torrent engine does that for the same bytes.
+    /// Called with the size of each block that <see cref="CopyAsync"/> receives, to count and limit the traffic. Null
+    /// when the data goes to the BitTorrent engine, which counts and limits it itself.
     /// </summary>
     public Func<int, CancellationToken, Task>? OnReceived { get; init; }
 

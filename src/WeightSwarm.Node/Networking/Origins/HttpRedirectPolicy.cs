@@ -52,8 +52,9 @@ internal static class HttpRedirectPolicy
     }
 
     /// <summary>
-    /// Returns how long a redirect target may be cached: the lifetime of its signature (X-Amz-Expires or X-Goog-Expires
-    /// in seconds, Expires or se as a time) less a margin, or ten minutes if it has none.
+    /// Returns how long a redirect's target URL may be cached. A signed URL is cached until shortly before it expires,
+    /// and any other for ten minutes. The expiry comes from the query: X-Amz-Expires or X-Goog-Expires (in seconds), or
+    /// else "Expires" or "se" (a point in time).
     /// </summary>
     public static long GetLifetimeMs(Uri target, long nowUnixMs)
     {

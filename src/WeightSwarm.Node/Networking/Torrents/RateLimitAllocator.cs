@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Divides a rate limit among engines by max-min fairness: each gets its estimated demand and the rest is shared
-/// evenly. Every engine gets a small minimum, so that an idle one can start.
+/// Divides a bandwidth limit among BitTorrent engines by max-min fairness, based on their estimated demand. Any surplus
+/// goes to the engine with the highest demand. Every engine gets a small minimum, so that an idle one can start.
 /// </summary>
 internal static class RateLimitAllocator
 {
@@ -12,7 +12,10 @@ internal static class RateLimitAllocator
     /// </summary>
     private const int MinShareDivisor = 100;
 
-    /// <summary>Computes each engine's share of a rate limit: each at least 1, in total at most the limit.</summary>
+    /// <summary>
+    /// Divides a bandwidth limit among BitTorrent engines. Each gets at least 1 byte per second, and the total stays
+    /// within the limit.
+    /// </summary>
     /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
     /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>
     /// <param name="shares">The shares in the last interval; an engine close to its share may want more.</param>

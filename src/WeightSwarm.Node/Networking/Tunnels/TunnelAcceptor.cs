@@ -8,7 +8,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>Accepts incoming tunnels, and connects each to this node's gossip service or torrent engine.</summary>
+/// <summary>
+/// Accepts incoming tunnels, which are end-to-end TLS connections from other network members. Connects each to this
+/// node's gossip service or torrent engine.
+/// </summary>
 internal sealed partial class TunnelAcceptor(
     DaemonOptions options, TunnelTransport transport, GossipStreamTable sessions, TorrentEngineHost engine,
     IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
@@ -16,7 +19,10 @@ internal sealed partial class TunnelAcceptor(
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
     private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
 
-    /// <summary>Connects back, in the background, to a peer that has requested a tunnel over gossip.</summary>
+    /// <summary>
+    /// Handles a peer's gossip request for a tunnel (an end-to-end TLS connection) by connecting back in the
+    /// background.
+    /// </summary>
     public void OnOffer(NodeId peer, TunnelOffer offer)
     {
         if (offer.Ticket.Length == TunnelRendezvous.TicketBytes && !options.IsLoopbackOnly)
@@ -53,7 +59,7 @@ internal sealed partial class TunnelAcceptor(
         var request = await tunnel.Stream.ReadMessageAsync(TunnelRequest.Parser, timeout.Token);
         // The relay is not trusted to have checked this.
         if (!await transport.IsMemberAsync(tunnel.Peer, timeout.Token))
-            throw new IOException($"{tunnel.Peer.ShortId} is not a member");
+            throw new IOException($"{tunnel.Peer.ShortId} is not a member of this network");
         using var slot = transport.Quota.TryTake(tunnel.Peer) ?? throw new IOException("too many tunnels are open");
         setup.Dispose();
         if (request.Bittorrent)

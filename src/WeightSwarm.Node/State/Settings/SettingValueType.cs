@@ -119,7 +119,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         text => ParseUrl(text.Trim().TrimEnd('/') + "/") is { Scheme: "http" or "https", UserInfo: "" } url
             ? url : null);
 
-    /// <summary>The setting type for a web site that has a host and port to itself: a <see cref="Uri"/>.</summary>
+    /// <summary>The setting type for an HTTP or HTTPS URL without a path: a <see cref="Uri"/>.</summary>
     public static SettingValueType SiteUrl { get; } = new(
         "a site URL", "URL", "an http:// or https:// URL without a path, such as https://swarm.example.org",
         text => ServerUrl.Read(text) is Uri { AbsolutePath: "/" } url ? url : null);

@@ -7,13 +7,15 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record InviteBootstrapPeer(IPEndPoint EndPoint, NodeId? Node);
 
 /// <summary>
-/// A member's DNS name and gossip port. The node is the one that announced it, or null if the owner entered it.
+/// A network member's DNS name and gossip port. <c>Node</c> is the member that announced the name, or null if this
+/// node's owner entered it.
 /// </summary>
 internal sealed record PeerHostName(HostAndPort Name, NodeId? Node);
 
 /// <summary>
-/// The network that this node belongs to. Immutable. The charter (network rules) is the envelope as received, empty
-/// until it arrives. The join or creation time is in Unix milliseconds.
+/// The network that this node belongs to. Immutable. <c>Charter</c> holds the signed network rules exactly as received,
+/// and is empty until they arrive. <c>JoinedMs</c> is when the node joined or created the network, in Unix
+/// milliseconds.
 /// </summary>
 internal sealed record NetworkMembership(
     NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InviteBootstrapPeer> InvitePeers, long JoinedMs);
@@ -86,7 +88,7 @@ internal sealed class NetworkMembershipStore
     public void SaveCharter(ReadOnlyMemory<byte> envelope)
     {
         if (_database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
-            throw new InvalidOperationException("a node without a network has no charter");
+            throw new InvalidOperationException("cannot save network rules: this node is not in a network");
     }
 
     /// <summary>Returns the stored host names of a network's members, newest first.</summary>
@@ -101,12 +103,16 @@ internal sealed class NetworkMembershipStore
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
     /// <summary>
-    /// Whether the node was ever a member of this network while an environment variable supplied an invite to it.
+    /// Whether an invite to this network from an environment variable has ever been applied, even if the node was
+    /// already a member or has left since.
     /// </summary>
     public bool IsConfigured(NetworkId network) =>
         _database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
 
-    /// <summary>Durably makes <see cref="IsConfigured"/> true. It stays true after leaving.</summary>
+    /// <summary>
+    /// Durably records that an invite to this network from an environment variable has been applied. The record is kept
+    /// after the node leaves the network.
+    /// </summary>
     public void SetConfigured(NetworkId network) =>
         _database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
 

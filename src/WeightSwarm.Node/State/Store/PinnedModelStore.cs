@@ -13,7 +13,7 @@ internal sealed class PinnedModelStore(Database database)
             .Select(text => Hash256.TryParseHex(text, out var model) ? model : default),
     ];
 
-    /// <summary>Durably pins or unpins a model. Idempotent.</summary>
+    /// <summary>Durably sets whether this node must keep a complete copy of the model. Idempotent.</summary>
     public void Set(Hash256 model, bool isPinned) =>
         database.Write(session => session.SetMeta(Prefix + model, isPinned ? 1 : null));
 }

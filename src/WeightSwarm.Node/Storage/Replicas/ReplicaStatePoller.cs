@@ -82,8 +82,8 @@ internal sealed class ReplicaStatePoller(
         scanner.Update(replica, (_timings ?? TimingProfile.Real).PlanMs, stopping);
 
     /// <summary>
-    /// Cancels the handover of this node's replicas, and returns the number of slices restored from the trash. Requests
-    /// to free space are withdrawn first, or the swarm core would delete the slices again.
+    /// Stops moving this node's replicas to other nodes, and restores the model slices already put in the trash.
+    /// Returns their number. Requests to free space are withdrawn first, or the slices would be deleted again.
     /// </summary>
     public int EndDrain()
     {
@@ -91,7 +91,9 @@ internal sealed class ReplicaStatePoller(
         return trash.RestoreDrained();
     }
 
-    /// <summary>Tells the swarm core how much space must be freed, without waiting for the next poll.</summary>
+    /// <summary>
+    /// Tells the protocol state machine how much disk space must be freed, without waiting for the next poll.
+    /// </summary>
     public void PublishDemands()
     {
         if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);

@@ -27,7 +27,7 @@ internal sealed class SliceVerifier
         _leaves = new byte[model.Content.Metainfo.PieceLength / PieceLength.LeafBytes * Hash256.Size];
     }
 
-    /// <summary>Resumes at the cursor of an earlier read, or starts at the beginning of the slice.</summary>
+    /// <summary>Resumes verifying a model slice where an earlier scrub stopped, or starts at its beginning.</summary>
     public static SliceVerifier Resume(
         StoredModelSnapshot model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
     {

@@ -132,7 +132,7 @@ internal sealed class ReplicaCountExplainer(
             case ClaimCountingDecision.Disproved:
                 return $"download ignored: {fetched}, but the node failed to prove it";
             case ClaimCountingDecision.Broken:
-                return "download ignored: the node left earlier downloads for others to finish";
+                return "download ignored: the node announced earlier downloads and did not finish them";
             case ClaimCountingDecision.Probation: return "download ignored: " + DescribeProbation(node);
             default:
                 return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);

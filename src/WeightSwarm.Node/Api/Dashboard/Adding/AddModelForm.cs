@@ -27,7 +27,10 @@ internal static class AddModelForm
     public static Html RenderHidden(FormValues typed) =>
         Html.Each(_fields, name => DashboardActionControls.Hidden(name, typed[name]));
 
-    /// <summary>Builds a request to add a model from <c>hub</c>. The form cannot name other servers or paths.</summary>
+    /// <summary>
+    /// Converts the submitted form to a request to add a model from the Hugging Face server or mirror <c>hub</c>.
+    /// Rejects other servers and local paths.
+    /// </summary>
     /// <exception cref="ControlException">The text is neither a model's name nor its page on Hugging Face.</exception>
     public static AddRequest ToRequest(FormValues typed, Uri hub)
     {

@@ -7,8 +7,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>
-/// Donates space and takes it back, as <c>donate</c> does. Browsers and remote users may use only the permitted
-/// folders. A local script may use any, because it needed the control socket to sign in.
+/// Handles dashboard requests to donate disk space or take it back, like <c>donate</c>. Browsers and remote users may
+/// choose only from the permitted folders. A local script may name any folder, because signing in proved its access to
+/// the control socket.
 /// </summary>
 internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFolderFinder folders)
 {

@@ -53,7 +53,10 @@ internal static class ModelHoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>Describes a node's model slice count, if it is offline, and why its copy may not count.</summary>
+    /// <summary>
+    /// Describes one node's copy of a model: how many slices it has, how long the node has been offline, and any reason
+    /// why the copy does not count towards the replica target.
+    /// </summary>
     private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"

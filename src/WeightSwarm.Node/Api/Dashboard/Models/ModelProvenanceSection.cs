@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>
-/// Renders where a model was downloaded from and whether its files match the Git commit there. The proof is null while
-/// it is being checked, and the origin is null if its state is unknown.
+/// Renders where a model was downloaded from and whether its files match the Git commit there. The <c>proof</c>
+/// argument is null while that match is being checked. <c>origin</c> is null if the download URL's status is unknown.
 /// </summary>
 internal static class ModelProvenanceSection
 {

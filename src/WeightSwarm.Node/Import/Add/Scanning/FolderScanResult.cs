@@ -13,12 +13,17 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     /// <summary>Whether the file is in the model only because the owner included it explicitly.</summary>
     public bool IsIncluded { get; init; }
 
-    /// <summary>Describes a secret in a file that is kept because it is already public; otherwise null.</summary>
+    /// <summary>
+    /// Describes a credential found in this file; null if there is none to report. Set only if the file stays in the
+    /// model anyway because it is already public.
+    /// </summary>
     public string? PublishedSecret { get; init; }
 
     public long Bytes => Stamp.Bytes;
 
-    /// <summary>The database record for this file when it is seeded from its original location.</summary>
+    /// <summary>
+    /// The metadata to store in the database for this file when it is seeded directly from the user's folder.
+    /// </summary>
     internal UserFileFingerprint InPlace => UserFileFingerprint.FromStamp(Path, Stamp);
 }
 
@@ -54,12 +59,15 @@ internal sealed record FolderScanResult(
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// Readable files that the scan excluded from the model, in torrent order. Used to recognise a catalogued model
-    /// that includes some of them.
+    /// Readable files that the scan excluded from the model, sorted as a torrent would list them. Used to recognise a
+    /// catalogued model that includes some of them.
     /// </summary>
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
-    /// <summary>Whether the scan found all the given files, except those skipped by default or as secrets.</summary>
+    /// <summary>
+    /// Whether the scan found all the given files. Files that scans skip by default, and files skipped for containing
+    /// credentials, count as found.
+    /// </summary>
     internal bool HasAll(IEnumerable<string> paths)
     {
         var present = Files.Select(file => file.Path)

@@ -34,8 +34,9 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes a cached slice immediately, because a peer's proof of having another copy would go stale during the
-    /// trash retention period. Does nothing if the slice is being moved or its folder is not writable.
+    /// Deletes a cached model slice immediately instead of leaving it in the trash. A peer has just proved that it has
+    /// a copy, which may no longer be true when the trash expires. Does nothing if the slice is being moved or its
+    /// folder is not writable.
     /// </summary>
     public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -52,8 +53,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Restores a trashed slice that is wanted again. Returns false if it is not in the trash, or if its donation is
-    /// being emptied and no other has space for it.
+    /// Restores a model slice from the trash. Returns false if it is not there. Also returns false if its donated
+    /// folder is being emptied and no other donated folder has space for it.
     /// </summary>
     public bool Restore(LocalReplica replica, int slice) => replica[slice] == SliceState.Trash
         && (IsPresent(replica.GetFolder(slice)) || ledger.Choose(replica.Entry.GetSliceBytes(slice)) is not null)
@@ -148,7 +149,10 @@ internal sealed partial class SliceTrashBin(
                     replica, folder, replica.GetSlicesIn(folder, SliceSet.Create(replica.Dropped)), stopping);
     }
 
-    /// <summary>Frees file ranges that were kept only for another model, whose hard link is now gone.</summary>
+    /// <summary>
+    /// Frees unused ranges of files that were once hard-linked with another model's files. Only that model needed those
+    /// ranges, and its link has since been deleted.
+    /// </summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders())
@@ -167,7 +171,8 @@ internal sealed partial class SliceTrashBin(
     private partial void LogReleased(string model, int slice, SliceDeletionReason reason, int copies);
 
     [LoggerMessage(2068, LogLevel.Warning,
-        "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]
+        "{Model}: released slice {Slice} because the owner's deadline for freeing space passed: " +
+        "{Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
 
     [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}; a peer proved it has a copy")]

@@ -14,8 +14,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Handles read and write errors. The node first stops advertising data that may be lost. A full volume, a denied write
-/// and a lack of file descriptors lose nothing, so only new fetches wait; a broken disk's data is moved elsewhere.
+/// Handles disk read and write errors. The node first stops advertising data that may be lost. If the disk is broken,
+/// its data is moved elsewhere. Errors that lose no data (volume full, write denied, out of file descriptors) only
+/// delay new fetches.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
@@ -106,8 +107,8 @@ internal sealed partial class DiskErrorHandler(
     }
 
     /// <summary>
-    /// Pauses writes to a folder's donation. If the disk is broken, the pause lasts until the owner donates the folder
-    /// again.
+    /// Pauses writes to the donated folder in which a write failed. If the disk is broken, the pause lasts until the
+    /// owner donates the folder again.
     /// </summary>
     private async Task BackOffAsync(ReplicaFolder folder, bool isDiskError, string detail, CancellationToken stopping)
     {

@@ -28,9 +28,9 @@ internal sealed class DhtAnnounceRound
         return [.. torrents.Where(t => !_announced.Contains(t)).Take(maxCount).Where(_announced.Add)];
     }
 
-    /// <summary>Returns the interval between two announcements, in milliseconds.</summary>
+    /// <summary>Returns the delay between announcing one torrent in the DHT and the next, in milliseconds.</summary>
     public static long GetGapMs(int torrents) => Math.Clamp(TargetRoundMs / Math.Max(torrents, 1), MinGapMs, MaxGapMs);
 
-    /// <summary>Returns the time from the start of one round to the next, in milliseconds.</summary>
+    /// <summary>Returns the interval at which DHT announcement of all torrents starts again, in milliseconds.</summary>
     public static long GetLengthMs(int torrents) => Math.Max(MinRoundMs, torrents * GetGapMs(torrents));
 }
