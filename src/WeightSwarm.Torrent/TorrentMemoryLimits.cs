@@ -1,12 +1,13 @@
 namespace WeightSwarm.Torrent;
 
 /// <summary>
-/// Limits that control when the engine loads and unloads a <see cref="OnDiskMetainfo"/>. Sizes are the estimated memory
-/// of loaded torrents, about 80 bytes per piece, excluding the Merkle trees of downloads. Immutable.
+/// Memory limits that control when a torrent saved on disk (<see cref="OnDiskMetainfo"/>) is loaded into libtorrent and
+/// unloaded again. A loaded torrent is estimated to use about 80 bytes per piece, not counting the Merkle trees of
+/// files being downloaded. Immutable.
 /// </summary>
 public sealed record TorrentMemoryLimits
 {
-    /// <summary>If all torrents together need no more than this, they all stay loaded.</summary>
+    /// <summary>If all torrents together need at most this much memory, they all stay loaded in libtorrent.</summary>
     public long KeepAllBytes { get; init; } = 8 << 20;
 
     /// <summary>The memory use above which idle torrents are unloaded sooner; see <see cref="IdleTimeout"/>.</summary>
@@ -31,8 +32,9 @@ public sealed record TorrentMemoryLimits
     public long StaleTreeBytes { get; init; } = 48 << 20;
 
     /// <summary>
-    /// How long a torrent without peers stays loaded after its last transfer. Connected peers make it four times as
-    /// long. Above <see cref="SoftBytes"/> it is a tenth, or half with peers.
+    /// How long a torrent without peers stays loaded after its last transfer. With connected peers, the timeout is four
+    /// times this value. While memory use exceeds <see cref="SoftBytes"/>, it is a tenth of this value without peers
+    /// and half of it with peers.
     /// </summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

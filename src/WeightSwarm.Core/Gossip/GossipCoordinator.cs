@@ -81,7 +81,9 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
-    /// <summary>Whether a follow-up reconciliation, before the regular one, is scheduled with any peer.</summary>
+    /// <summary>
+    /// Whether an extra round of record reconciliation is scheduled with any peer, ahead of the periodic one.
+    /// </summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
     /// <summary>Monotonic time of the next broadcast work; <see cref="long.MaxValue"/> if there is none.</summary>
@@ -161,8 +163,8 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>
-    /// Reconciles the subscribed catalogue shards (buckets) and maintains links to their other subscribers. Returns
-    /// whether links are still missing.
+    /// Synchronises the records of the catalogue shards that this node subscribes to, and keeps it connected to their
+    /// other subscribers. Returns whether more connections are needed.
     /// </summary>
     public bool UpdateBuckets(Instant now)
     {
@@ -171,7 +173,10 @@ internal sealed class GossipCoordinator
         return _bucketLinks.Update(now);
     }
 
-    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
+    /// <summary>
+    /// Drops the gossip links that were kept for individual catalogue shards. Call when the node stops dividing the
+    /// catalogue into shards.
+    /// </summary>
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>

@@ -42,7 +42,10 @@ internal sealed class Session(
     /// peers.
     /// </summary>
     public bool KeepsCatalogue { get; set; }
-    /// <summary>The peer's shared liveness state; set after the handshake.</summary>
+    /// <summary>
+    /// When the peer was last heard from, and whether it is suspected of being offline. Shared with the failure
+    /// detector; null until the handshake.
+    /// </summary>
     public NodeLiveness? Liveness { get; set; }
 
     /// <summary>Whether this node wants the peer as a neighbour in the gossip overlay.</summary>
@@ -54,7 +57,8 @@ internal sealed class Session(
     /// <summary>When this node last asked to be the peer's neighbour. After a refusal it waits a while.</summary>
     public long LinkRequestedMs { get; set; } = long.MinValue;
     /// <summary>
-    /// Whether the peer is linked for a catalogue shard, and so is not one of the six general gossip neighbours.
+    /// Whether this link is kept to exchange the records of a catalogue shard. Such a peer does not count as one of the
+    /// node's six general gossip neighbours.
     /// </summary>
     public bool ForBucket { get; set => field = links.Track(field, value); }
 
@@ -62,6 +66,8 @@ internal sealed class Session(
     public StreamPingState Pings { get; } = new();
     public BroadcastLinkState Tree { get; } = new();
     public PeerReconcileState ReconcileState { get; } = new();
-    /// <summary>The lease renewals recently pushed on this stream; null for none.</summary>
+    /// <summary>
+    /// The renewals (messages that extend a record's expiry time) recently sent on this stream; null for none.
+    /// </summary>
     public SentLeaseRenewals? Renewals { get; set; }
 }

@@ -15,7 +15,10 @@ public sealed class AuditSnapshot
     private readonly IReadOnlyList<Record> _reports;
     private readonly SortedSet<ReplicaKey> _slow;
 
-    /// <summary>Copies the results for one model, or for all if it is null. Call it on the core's thread.</summary>
+    /// <summary>
+    /// Copies the audit results for one model, or for all models if it is null. Call it on the thread that runs the
+    /// <see cref="SwarmCore"/>.
+    /// </summary>
     /// <param name="core">The core, which must have received the network rules.</param>
     /// <param name="model">The model's id, or null.</param>
     public AuditSnapshot(SwarmCore core, Hash256? model)
@@ -31,7 +34,10 @@ public sealed class AuditSnapshot
     /// <summary>Whether a replica's last correct answer to a timed challenge was late.</summary>
     public bool WasSlow(ReplicaKey copy) => _slow.Contains(copy);
 
-    /// <summary>Creates an evaluator of these results, in time proportional to their number.</summary>
+    /// <summary>
+    /// Creates an object that determines which replicas were audited recently. Takes time proportional to the number of
+    /// audit results.
+    /// </summary>
     public AuditFreshnessEvaluator CreateEvaluator()
     {
         var tracker = new AuditTracker();

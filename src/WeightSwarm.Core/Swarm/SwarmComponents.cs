@@ -62,7 +62,9 @@ internal sealed class SwarmComponents
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
-    /// <summary>Makes the next tick republish the node record, stored model slice lists and audit report.</summary>
+    /// <summary>
+    /// Makes the next tick republish this node's description, its lists of stored slices and its audit results.
+    /// </summary>
     public void Republish()
     {
         Node.Republish();
@@ -93,7 +95,7 @@ internal sealed class SwarmComponents
     public StartupFetchGate FetchGate { get; }
     public ClonedNodeDetector Clones { get; }
 
-    /// <summary>Peer streams and their traffic.</summary>
+    /// <summary>Manages the streams to peers and the gossip exchanged over them.</summary>
     public GossipCoordinator Gossip { get; }
     public OwnRecordPublisher Publisher { get; }
     public NodeRecordPublisher Node { get; }

@@ -14,7 +14,7 @@ internal sealed class MerkleTreeReservations(
     /// <summary>A file's range of pieces, and the size of its Merkle tree.</summary>
     private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
 
-    /// <summary>Whether any piece may have been fetched. Thread-safe.</summary>
+    /// <summary>Whether any of the torrent's files has been allowed to start downloading. Thread-safe.</summary>
     public bool Any { get; private set; }
 
     /// <summary>
@@ -25,7 +25,9 @@ internal sealed class MerkleTreeReservations(
     /// <summary>The time since the torrent first reserved memory for Merkle trees. Thread-safe.</summary>
     public TimeSpan TurnAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _turnStartedAt));
 
-    /// <summary>The first piece of the next file that is waiting for Merkle tree memory; null if none.</summary>
+    /// <summary>
+    /// The first piece of the next file whose download is waiting for memory for its Merkle tree; null if none.
+    /// </summary>
     public int? NextWaitingPiece => _waiting.Count > 0 ? _waiting[0].Start : null;
 
     /// <summary>Whether all wanted pieces are in files that are waiting for Merkle tree memory.</summary>

@@ -46,7 +46,9 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
     public RegisteredTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>Finds a stored torrent by one of <see cref="GetInfoHashes"/>.</summary>
+    /// <summary>
+    /// Finds a torrent that supports on-demand loading by any of its info-hashes; see <see cref="GetInfoHashes"/>.
+    /// </summary>
     public RegisteredTorrent? FindByInfoHash(string infoHash) => _byInfoHash.GetValueOrDefault(infoHash);
 
     /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
@@ -57,7 +59,10 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     public RegisteredTorrent GetRequired(string key) =>
         FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
-    /// <summary>Hides a torrent from callers while its alerts still arrive. Returns null if it is unknown.</summary>
+    /// <summary>
+    /// Removes a torrent from lookups by key and info-hash, and returns it; null if it is unknown. It can still be
+    /// found by tag, so that its remaining libtorrent alerts can be handled.
+    /// </summary>
     public RegisteredTorrent? RemoveByKey(string key)
     {
         if (!_byKey.TryRemove(key, out var torrent)) return null;

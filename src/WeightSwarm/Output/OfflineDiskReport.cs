@@ -21,7 +21,8 @@ internal static class OfflineDiskReport
             session.PrintHint(
                 $"{model.Folders[0]}: {model.Problem}. Another disk with a part of this model can supply it");
         if (!verified && models.Count > 0)
-            session.PrintHint("FOUND is estimated from allocated blocks; --verify reads and checks the data.");
+            session.PrintHint(
+                "The FOUND column is estimated from allocated disk blocks; --verify reads and checks the data.");
     }
 
     /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>

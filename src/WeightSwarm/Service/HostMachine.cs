@@ -27,7 +27,10 @@ internal sealed record HostMachine
     /// <summary>Looks up an account by name; null if there is none.</summary>
     public Func<string, UnixUser?> FindUser { get; init; } = _ => null;
 
-    /// <summary>Creates a folder for the named user, or for none. See <see cref="OwnedFolderCreator"/>.</summary>
+    /// <summary>
+    /// Creates a folder owned by the named user; pass null on a file system without owners. See
+    /// <see cref="OwnedFolderCreator"/>.
+    /// </summary>
     public Action<string, string?> CreateFolder { get; init; } = (path, user) => OwnedFolderCreator.Create(
         path, user is null ? null : UnixUser.Find(user) ?? throw new IOException($"there is no user '{user}'"));
 

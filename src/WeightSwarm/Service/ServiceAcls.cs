@@ -16,7 +16,10 @@ internal sealed class ServiceAcls(HostMachine machine)
 {
     private UnixUser? Service => field ??= machine.FindUser(ServiceInstaller.User);
 
-    /// <summary>Returns the entries that the service lacks to reach a real path, such as one for /media/USER.</summary>
+    /// <summary>
+    /// Returns the ACL entries that the service's user still needs to traverse a path's parent folders, such as
+    /// /media/USER. The path must contain no symbolic links.
+    /// </summary>
     public IReadOnlyList<ServiceAcl> FindToReach(string path) =>
         // A bind mount takes the service past the folders of a home.
         ServicePathRules.IsHome(path) ? [] :
@@ -26,7 +29,7 @@ internal sealed class ServiceAcls(HostMachine machine)
                 .Select(parent => new ServiceAcl(parent, PosixAcl.Search)).Where(IsMissing),
         ];
 
-    /// <summary>Returns the entries that the service lacks to read some files in a folder.</summary>
+    /// <summary>Returns the ACL entries that the service's user still needs to read the given files.</summary>
     /// <param name="root">The real path of the folder, or of a single file.</param>
     /// <param name="files">The files.</param>
     /// <param name="caller">The user who ran sudo, who can give only the rights that they have; null for root.</param>
@@ -72,8 +75,9 @@ internal sealed class ServiceAcls(HostMachine machine)
         Service?.HasPermission(machine.ResolvePath(entry.Path), entry.Rights) == false;
 
     /// <summary>
-    /// Lists the real paths of a file and its folders. A link leads out of the root only into the <c>blobs</c> of a
-    /// cache, because a downloaded repository may contain a link to any private file.
+    /// Lists the real paths that the service must access to read a file: the file and its parent folders. A link's
+    /// target outside the root is listed only if it is in a model cache's <c>blobs</c> folder, because a downloaded
+    /// repository could link to any private file.
     /// </summary>
     private IEnumerable<string> ListNeeded(string root, string file)
     {

@@ -130,10 +130,10 @@ internal static class SetupCommand
         {
             prompt.Introduce(
                 "Until someone joins, each model has a single copy. If you will use this machine on its own, accept " +
-                "that now, and only new problems will be reported.");
+                "that now, and it will not be reported as a problem.");
             if (await prompt.ConfirmAsync("Accept having a single copy?", fallback: false)) answer = true;
         }
-        if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: this node is not alone.");
+        if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: the network has other nodes.");
         else if (answer is { } acknowledged)
         {
             using var daemon = await session.ConnectAsync();

@@ -25,7 +25,7 @@ public sealed class UpstreamStatusVerdict
     /// <summary>The value for a model whose download origin no node has checked.</summary>
     public static UpstreamStatusVerdict Unwatched { get; } = new([], null);
 
-    /// <summary>The nodes that check the model's download URL, ordered by hash score.</summary>
+    /// <summary>The reports of the nodes selected to check the model's download URL, in order of selection.</summary>
     public ImmutableArray<UpstreamStatusVote> Watchers { get; }
 
     /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>

@@ -24,7 +24,10 @@ public static class NameSuggestions
         ];
     }
 
-    /// <summary>Returns the case-insensitive edit distance. A prefix of three or more characters counts as 1.</summary>
+    /// <summary>
+    /// Returns the case-insensitive edit distance between typed text and a name. If the text is a shorter prefix of the
+    /// name and has at least three characters, the distance is 1.
+    /// </summary>
     public static int ComputeDistance(string typed, string name)
     {
         (typed, name) = (AsciiCase.ToLower(typed), AsciiCase.ToLower(name));

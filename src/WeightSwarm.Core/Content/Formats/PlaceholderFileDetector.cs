@@ -9,7 +9,10 @@ public static class PlaceholderFileDetector
 {
     private static readonly SearchValues<byte> _hexDigits = SearchValues.Create("0123456789abcdef"u8);
 
-    /// <summary>Maximum size of a pointer in bytes, which is git-annex's limit.</summary>
+    /// <summary>
+    /// Maximum size in bytes of a pointer file, which a tool such as Git LFS stores in place of a large file. The value
+    /// is git-annex's limit.
+    /// </summary>
     public const int MaxPointerBytes = 32 << 10;
 
     private const int MaxLinkBytes = 4096;

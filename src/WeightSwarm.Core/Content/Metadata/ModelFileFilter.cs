@@ -31,7 +31,10 @@ public sealed class ModelFileFilter
         _excluded = ParseGlobs(exclude);
     }
 
-    /// <summary>Whether the files were downloaded from a hub; see <see cref="SecretScanner.IsEssential"/>.</summary>
+    /// <summary>
+    /// Whether the files were downloaded from a model hub such as Hugging Face. If so, files that the model needs are
+    /// kept even if they seem to contain a secret; see <see cref="SecretScanner.IsEssential"/>.
+    /// </summary>
     public bool IsPublished { get; init; }
 
     /// <summary>Whether there are any include patterns.</summary>

@@ -10,8 +10,9 @@ namespace WeightSwarm.Core.Content.Models;
 public static partial class LicenceNameParser
 {
     /// <summary>
-    /// Hugging Face identifiers that differ from both SPDX and <see cref="SpdxLicenceList.WeightLicences"/>. Family
-    /// names such as "bsd" keep their own name, because no specific member can be assumed.
+    /// Maps Hugging Face licence identifiers to those used here, where they are in neither SPDX nor
+    /// <see cref="SpdxLicenceList.WeightLicences"/>. A licence family such as "bsd" becomes "LicenseRef-bsd", because
+    /// the exact licence is unknown.
     /// </summary>
     private const string HubAliases =
         """
@@ -67,7 +68,10 @@ public static partial class LicenceNameParser
     private static readonly SortedDictionary<string, string> _hubAliases = ParseTable(HubAliases);
     private static readonly SortedDictionary<string, string> _known = BuildKnownByKey();
 
-    /// <summary>Returns the intended licence, or an error as <see cref="SpdxLicenceValidator.Check"/> does.</summary>
+    /// <summary>
+    /// Converts an informal licence name to its SPDX form. Errors are returned in the same way as by
+    /// <see cref="SpdxLicenceValidator.Check"/>.
+    /// </summary>
     public static LicenceParseResult Parse(string text)
     {
         var strict = SpdxLicenceValidator.Check(text);

@@ -9,13 +9,19 @@ namespace WeightSwarm.Core.Content.Models;
 /// <param name="CheckedMs">When it was last observed; not before <paramref name="SinceMs"/>.</param>
 public sealed record UpstreamCheckResult(DownloadOriginState State, string Detail, long SinceMs, long CheckedMs)
 {
-    /// <summary>Maximum length of the detail, in characters.</summary>
+    /// <summary>Maximum length of <see cref="Detail"/>, in characters.</summary>
     public const int MaxDetailLength = 256;
 
-    /// <summary>The <see cref="Detail"/> value for a gated (login-only) model not known to have been public.</summary>
+    /// <summary>
+    /// The <see cref="Detail"/> value for a model that requires a Hugging Face login and, as far as is known, always
+    /// has.
+    /// </summary>
     public const string AlwaysGated = "gated";
 
-    /// <summary>The <see cref="Detail"/> value for a gated model, added without a URL, that was once public.</summary>
+    /// <summary>
+    /// The <see cref="Detail"/> value for a model that used to be public on Hugging Face but now requires a login. Used
+    /// only if the model's catalogue entry has no download URL.
+    /// </summary>
     public const string WasPublic = "was-public";
 
     /// <summary>Untrusted detail shown to node owners. Empty unless it is a single word of safe characters.</summary>

@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Content.Provenance;
 /// <summary>Whether a commit has a file or folder at some path.</summary>
 public enum CommitPathPresence
 {
-    /// <summary>The available git objects prove neither.</summary>
+    /// <summary>The available Git objects do not show whether the commit has the path.</summary>
     Unknown,
     /// <summary>The commit has the path.</summary>
     Present,
@@ -12,8 +12,8 @@ public enum CommitPathPresence
 }
 
 /// <summary>
-/// The immutable, possibly partial file listing of a Git commit, built from <see cref="GitCommitProof"/> objects. Only
-/// the folders on the path to a proven file are known, and each of those is listed completely.
+/// An immutable file listing of a Git commit, built from the tree objects in a <see cref="GitCommitProof"/>. It may be
+/// partial: it includes only the folders that lead to the model's files, but lists each of those completely.
 /// </summary>
 public sealed class GitCommitListing
 {

@@ -2,7 +2,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>Lays out files in pieces and in the padded v1 data. Each file starts a new piece (BEP 52, 47).</summary>
+/// <summary>
+/// Computes where each file lies in a torrent: its pieces, and its offset in the BitTorrent v1 byte stream. Padding
+/// makes each file start a new piece (BEP 52 and BEP 47).
+/// </summary>
 internal static class TorrentFileLayout
 {
     /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>

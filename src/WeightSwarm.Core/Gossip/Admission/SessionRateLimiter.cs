@@ -19,12 +19,15 @@ internal sealed class SessionRateLimiter
             ? GossipRateLimits.BulkFrameBytes : GossipRateLimits.FrameBytes;
 
     /// <summary>
-    /// Lets the peer send, free of rate limits, the records that this node requested by id, plus one lease renewal
-    /// each.
+    /// Exempts from rate limits the records that this node requested by id. Each may be accompanied by one renewal,
+    /// which extends the record's expiry time.
     /// </summary>
     public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
-    /// <summary>Exempts the records and lease renewals that answer a reconciliation message from rate limits.</summary>
+    /// <summary>
+    /// Exempts the peer's reply to a set reconciliation message from rate limits. The reply consists of records and of
+    /// renewals that extend their expiry times.
+    /// </summary>
     public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>

@@ -37,8 +37,9 @@ internal static class CatalogueShard
     }
 
     /// <summary>
-    /// Returns the catalogue shard that a node always subscribes to: the one with the lowest hash score, or the first
-    /// in a tie. It depends only on the node id, so a shard keeps subscribers even if no node stores its models.
+    /// Returns the one catalogue shard that a node must always subscribe to, chosen by rendezvous hashing (lowest
+    /// score, first in a tie). The choice depends only on the node id, so a shard has subscribers even if no node
+    /// stores its models.
     /// </summary>
     public static int GetAssigned(NodeId node, int bits = MaxBits)
     {

@@ -102,8 +102,8 @@ public static class RecordBodyCodec
     }
 
     /// <summary>
-    /// Encodes a model's withdrawal by a curator (a key allowed to add models), for the network's founder to re-sign.
-    /// The re-signed withdrawal still has only a curator's authority.
+    /// Encodes a model's withdrawal from the catalogue, for the network's founder to sign on behalf of the node that
+    /// withdrew it. Unlike the founder's own withdrawals, it does not override other nodes' entries for the model.
     /// </summary>
     public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
     {
@@ -119,7 +119,7 @@ public static class RecordBodyCodec
             IsInherited = record.GetBody(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
         };
 
-    /// <summary>Whether a record catalogues or proposes a model under an invalid name or revision.</summary>
+    /// <summary>Whether a catalogue entry, or a request to add one, has an invalid model name or revision.</summary>
     public static bool IsMisnamed(Record record) => record.Kind switch
     {
         RecordKind.Entry => record.GetBody(V1.Entry.Parser) is { State: V1.EntryState.Active } entry
@@ -154,17 +154,20 @@ public static class RecordBodyCodec
             record.Author, CatalogueEntryCodec.Map(body.Entry), body.Note, record.IssuedMs, RejectionReason: null);
     }
 
-    /// <summary>Encodes a proposal.</summary>
+    /// <summary>Encodes a request to add a model to the catalogue.</summary>
     public static V1.Proposal MapProposal(Entry entry, string note) => new() { Entry = MapEntry(entry), Note = note };
 
     /// <summary>Parses the body of a refusal record, which rejects a model proposed for the catalogue.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
 
-    /// <summary>Builds the subject of a record that rejects a proposal, from the model id and the proposer.</summary>
+    /// <summary>
+    /// Builds the subject (key) of a record that rejects a request to add a model: the model id followed by the
+    /// requesting node's id.
+    /// </summary>
     public static byte[] CreateRefusalSubject(Hash256 model, NodeId proposer) =>
         [.. model.ToArray(), .. proposer.Hash.ToArray()];
 
-    /// <summary>Returns the node whose proposal a refusal record rejects.</summary>
+    /// <summary>Returns the requesting node's id from a record that rejects a request to add a model.</summary>
     public static NodeId GetProposer(Record record) => new(new Hash256(record.Subject[32..]));
 
     /// <summary>Parses the body of a node record.</summary>

@@ -15,7 +15,10 @@ namespace WeightSwarm.Core.Replication.Audits;
 internal sealed class AuditRunner(
     NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
-    /// <summary>Number of audit histories above which those with only an outdated passed audit are deleted.</summary>
+    /// <summary>
+    /// Soft limit on the number of per-replica audit histories. Above it, histories that record nothing but an outdated
+    /// successful audit are deleted.
+    /// </summary>
     internal const int MaxHistories = 50_000;
 
     private const int MaxConcurrent = 16, MaxTries = 3;
@@ -37,7 +40,9 @@ internal sealed class AuditRunner(
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) Issued { get; private set; }
 
-    /// <summary>Time (monotonic) of the next scan, challenge or saving of results.</summary>
+    /// <summary>
+    /// Monotonic time of the next audit work: finding replicas to audit, sending a challenge or saving results.
+    /// </summary>
     public long NextDueMs => Math.Min(Math.Min(_scanner?.NextMs ?? long.MaxValue, _saveDueMs),
         _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
@@ -57,7 +62,10 @@ internal sealed class AuditRunner(
         return AuditReportCodec.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
-    /// <summary>Scans for replicas to audit if the network view has changed or an audit window has opened.</summary>
+    /// <summary>
+    /// Looks for replicas that this node must audit, if the known network state has changed or the next time slot for
+    /// routine audits has begun.
+    /// </summary>
     public void Scan(SwarmView view, Instant now)
     {
         _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue, FindReport);
@@ -121,8 +129,8 @@ internal sealed class AuditRunner(
     }
 
     /// <summary>
-    /// Schedules a series of Merkle proof challenges after a timed hash mismatch. The proofs are verified against the
-    /// manifest, so they show which node has the wrong data.
+    /// Schedules Merkle proof challenges for a peer's replica after its hash of some byte ranges differed from this
+    /// node's. The proofs are verified against the manifest, so they show which of the two nodes has the wrong data.
     /// </summary>
     public void ConfirmMismatch(ReplicaKey copy, Instant now) =>
         Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
@@ -132,8 +140,8 @@ internal sealed class AuditRunner(
     private void Add(ScheduledAudit audit) => _queue.Add(audit);
 
     /// <summary>
-    /// Saves a result at once if it involves a failure or a denial. Others are saved in batches, since losing one only
-    /// causes another audit.
+    /// Saves a replica's audit history. Saves immediately if the replica is or was marked as failed, or if its node's
+    /// denial of storing it has changed. Other results are batched, since losing one only causes another audit.
     /// </summary>
     private void Save(ReplicaKey copy, ReplicaAuditHistory before, TimingProfile timings, Instant now)
     {
@@ -238,8 +246,9 @@ internal sealed class AuditRunner(
     private static long GetRetryDelayMs(TimingProfile timings) => timings.AuditMs / 12;
 
     /// <summary>
-    /// Returns when (monotonic) the next audit report is due: soon after the first unreported passed audit, but at most
-    /// four times per audit period. Pending routine audits delay it, so that one report covers an audit window.
+    /// Returns the monotonic time at which this node should next publish its audit results. That is soon after a
+    /// replica passes an audit, but at most four times per audit period. The delay is longer while routine audits are
+    /// queued, so that one report covers them all.
     /// </summary>
     public long GetReportDueMs(TimingProfile timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue

@@ -6,7 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A slice in the <see cref="ReadThroughCache"/>, and its status in the network.</summary>
+/// <summary>
+/// A slice in the <see cref="ReadThroughCache"/>, with the facts that decide whether it may be evicted.
+/// </summary>
 /// <param name="Model">The slice's model.</param>
 /// <param name="Slice">The slice's index.</param>
 /// <param name="Bytes">The slice's size.</param>

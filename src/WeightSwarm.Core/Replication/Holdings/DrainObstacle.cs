@@ -11,7 +11,10 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <param name="ReachableTarget">The highest target at which the handover would finish; 0 if there is none.</param>
 public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
 {
-    /// <summary>Lists the models in donated space with an under-replicated slice that no node can accept.</summary>
+    /// <summary>
+    /// Lists the models that prevent this node from emptying its donated folders. Each has a slice with too few
+    /// replicas elsewhere and no other node that can accept it.
+    /// </summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
     {
         var reader = new DeletionSafetyFactsReader(view, view.Self, now);
@@ -33,8 +36,8 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     }
 
     /// <summary>
-    /// Returns the fewest replicas that any slice in this node's donated space has on other online nodes, whether or
-    /// not it can be handed over. That many would remain if the deadline for freeing the space expired now.
+    /// Returns how many replicas the worst-affected slice would have left on online nodes if this node emptied its
+    /// donated folders now. Considers every slice in them, including those that another node could take over.
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {

@@ -13,9 +13,9 @@ public sealed record UpstreamCheckTask(
     ModelReplicationSnapshot Model, UpstreamLocation Place, UpstreamCheckResult? Own, bool IsCheck);
 
 /// <summary>
-/// Schedules this node's checks that its models' download URLs still work. Nodes that store a model are ranked, and
-/// each checks it unless three higher-ranked ones already report on it. A node thus takes over from one that is offline
-/// or cannot check. The time of the last check is in the published report, so it survives a restart.
+/// Schedules this node's checks that its models' download URLs still work. The nodes that store a model are ordered by
+/// a hash. Each checks the URL unless three nodes before it already publish results, so it takes over from one that is
+/// offline or cannot check. The time of the last check is in the published result, so it survives a restart.
 /// </summary>
 public sealed class UpstreamCheckScheduler
 {
@@ -24,17 +24,23 @@ public sealed class UpstreamCheckScheduler
     /// <summary>When to check one stored model's download URL, with cached values that are slow to compute.</summary>
     private sealed class ModelCheckSchedule(Hash256 score)
     {
-        /// <summary>This node's rank among the model's holders; see <see cref="UpstreamStatusVerdict"/>.</summary>
+        /// <summary>
+        /// The hash that decides whether this node is among those that check the model's download URL; lowest wins. See
+        /// <see cref="UpstreamStatusVerdict"/>.
+        /// </summary>
         public Hash256 Score => score;
         /// <summary>Whether the model has a download URL, cached for this catalogue entry and policy.</summary>
         public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
         /// <summary>The earliest time (monotonic) of the next check; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
-        /// <summary>When (monotonic) this run last published a report; null if it has not.</summary>
+        /// <summary>Monotonic time when the URL check's result was last published; null if not since startup.</summary>
         public long? ReportedMs { get; set; }
     }
 
-    /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
+    /// <summary>
+    /// Returns the most overdue task (checking a download URL or republishing a result), or null if none is due.
+    /// Advances the schedule as if the task had been done.
+    /// </summary>
     public UpstreamCheckTask? TakeNextTask(SwarmView view, Instant now)
     {
         var (first, firstMs, isCheck) = ((ModelReplicationSnapshot?)null, now.MonotonicMs + 1, false);

@@ -112,7 +112,10 @@ internal sealed class PlannerPass
             new PartialCopy(model, slice, _candidates.OwnScore, HeldModelPortion.GetBytes(model.Entry, missing)));
     }
 
-    /// <summary>Whether the network view is reliable enough to check or yield to peers' announced fetches.</summary>
+    /// <summary>
+    /// Whether this node's knowledge of the network is reliable enough to challenge peers' fetches, or to cancel its
+    /// own in their favour. False just after startup, if its key is in use elsewhere, or if its health is degraded.
+    /// </summary>
     private bool TrustsView =>
         !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalNodeHealthScore.DegradedScore;
 

@@ -11,10 +11,16 @@ public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArr
     /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
     public ImmutableArray<FetchProgressCheck> ClaimChecks { get; init; } = [];
 
-    /// <summary>The monotonic time at which this node may next fetch a slice to complete a copy, or null.</summary>
+    /// <summary>
+    /// The monotonic time at which this node may fetch the next missing slice of a model that it stores only in part;
+    /// null if no such fetch is waiting.
+    /// </summary>
     public long? ConsolidationDueMs { get; init; }
 
-    /// <summary>Under-replicated slices that fit on no node; empty unless the policy allows replica swaps.</summary>
+    /// <summary>
+    /// Under-replicated slices for which no node has space. Empty unless the network rules let nodes delete other
+    /// replicas to make space for them.
+    /// </summary>
     internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>

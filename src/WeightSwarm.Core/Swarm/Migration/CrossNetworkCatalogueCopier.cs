@@ -8,9 +8,9 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public static class CrossNetworkCatalogueCopier
 {
     /// <summary>
-    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Omits entries
-    /// that exceed the size quota of their curator (a key allowed to add models). A withdrawal by a curator does not
-    /// become a withdrawal by the founder.
+    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Omits models
+    /// that exceed the size quota of the node that added them. Withdrawals keep the authority of their original author,
+    /// even though the new network's founder signs them.
     /// </summary>
     public static IReadOnlyList<UnsignedRecord> Draft(SwarmCore core)
     {

@@ -19,7 +19,10 @@ public static class LeaveNetworkPlanner
             .Select(model => model.Entry)];
     }
 
-    /// <summary>Drafts retractions of this node's stored model slices, fetches, proposals and addresses.</summary>
+    /// <summary>
+    /// Creates unsigned records that retract what this node has announced: its stored slices, its running fetches, its
+    /// requests to add models and its addresses.
+    /// </summary>
     public static IEnumerable<UnsignedRecord> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];

@@ -17,7 +17,7 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
 
-    /// <summary>Whether the user has a remote session, which a button ends.</summary>
+    /// <summary>Whether to show the sign-out button, which is for users who are signed in remotely.</summary>
     public bool CanSignOut { get; init; }
 
     public static DashboardPage FromError(ControlException error, bool isOwner) =>

@@ -18,7 +18,9 @@ internal sealed class ExternalUrlFinder(
         options.DashboardListen is not { } listen ? ""
         : ConfiguredUrl?.GetLeftPart(UriPartial.Authority) ?? FormatUrl(FindHost(listen.Address, user), port.Dashboard);
 
-    /// <summary>Finds the URL of the model endpoint on the LAN port.</summary>
+    /// <summary>
+    /// Returns the URL at which this node serves models over HTTP to the LAN; empty if there is none.
+    /// </summary>
     public string FindEndpointUrl(UserLocation user)
     {
         if (options.LanPort is null) return "";

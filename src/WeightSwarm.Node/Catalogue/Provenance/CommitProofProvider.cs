@@ -9,25 +9,27 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>A verified proof that a model's files belong to a Git commit, checked hash by hash.</summary>
 internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
 
-/// <summary>The result of checking a model's commit proof and comparing its files with it.</summary>
+/// <summary>The result of verifying that a model's files match the Git commit named as its revision.</summary>
 /// <param name="Proof">The verified proof, or null if there is none.</param>
 /// <param name="Compared">The result of comparing the files.</param>
 /// <param name="Problem">Why there is no proof; empty if there is one, or if the entry has none.</param>
 internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitComparisonResult Compared, string Problem)
 {
-    /// <summary>Whether a proof exists but is invalid.</summary>
+    /// <summary>
+    /// Whether the model has a proof that its files match their Git commit, but the proof is invalid.
+    /// </summary>
     public bool IsRejected { get; init; }
 
-    /// <summary>Creates the result for a proof that is not available.</summary>
+    /// <summary>Creates the result for when the proof that the files match their Git commit is unavailable.</summary>
     public static CommitProofResult Miss(string problem) => new(null, new CommitComparisonResult(0, 0, ""), problem);
 
-    /// <summary>Creates the result for an invalid proof.</summary>
+    /// <summary>Creates the result for when the proof that the files match their Git commit is invalid.</summary>
     public static CommitProofResult Reject(string problem) => Miss(problem) with { IsRejected = true };
 }
 
 /// <summary>
-/// Obtains commit proofs, which bind models to git commits, from this node or its peers and verifies them before use.
-/// An invalid proof is neither stored nor passed on, and the model is treated as having none.
+/// Obtains proofs that a model's files match their Git commit, from this node or its peers, and verifies them before
+/// use. An invalid proof is neither stored nor passed on, and the model is treated as having none.
 /// </summary>
 internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILogger<CommitProofProvider> log)
 {
@@ -35,7 +37,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _rejected = new();
 
     /// <summary>
-    /// Obtains and verifies a model's commit proof, and compares the local files with it as in
+    /// Verifies that a model's local files match their Git commit, using the proof named in its catalogue entry; see
     /// <see cref="GitCommitFileVerifier.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
     /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
@@ -53,11 +55,15 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
             Reject(content.Entry, compared.Fault);
         }
         return FindRejection(content.Entry) is { } rejection
-            ? new CommitProofResult(null, nothing, $"its commit proof is invalid: {rejection}") { IsRejected = true }
-            : new CommitProofResult(null, nothing, "no reachable node has its commit proof at the moment");
+            ? CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {rejection}")
+            : new CommitProofResult(
+                null, nothing, "no reachable node currently has the proof that its files match their Git commit");
     }
 
-    /// <summary>Obtains and verifies a commit proof from this node or a peer; null if none is valid.</summary>
+    /// <summary>
+    /// Obtains the proof that a model's files match their Git commit, from this node or a peer, and verifies it.
+    /// Returns null if no valid proof is available.
+    /// </summary>
     public async Task<VerifiedCommitProof?> GetAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -73,30 +79,42 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         return found;
     }
 
-    /// <summary>Returns why a model's commit proof was rejected, or null if it was not.</summary>
+    /// <summary>
+    /// Returns why the proof that a model's files match their Git commit was rejected, or null if it was not.
+    /// </summary>
     public string? FindRejection(Entry entry) =>
         entry.ProofHash is { } hash ? _rejected.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
 
-    /// <summary>Parses and verifies a commit proof. On failure, returns null and the reason.</summary>
+    /// <summary>
+    /// Parses and verifies a proof that a manifest's files match a Git commit. On failure, returns null and the reason.
+    /// </summary>
     public static (VerifiedCommitProof? Proof, string Problem) Check(byte[] bytes, string revision, Manifest manifest)
     {
-        if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "the data is not a commit proof");
+        if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "the proof data is malformed");
         var (chain, problem) = GitCommitProofVerifier.Verify(proof, revision, manifest);
         return chain is null ? (null, problem) : (new VerifiedCommitProof(proof, chain), "");
     }
 
-    /// <summary>Verifies a commit proof, and compares it with files in a folder that have just been hashed.</summary>
+    /// <summary>
+    /// Verifies that files in a folder match their Git commit, using the proof in <paramref name="bytes"/>. The caller
+    /// must have just checked the files against the manifest's hashes.
+    /// </summary>
     public static CommitProofResult CheckFiles(
         byte[] bytes, ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder,
         CancellationToken cancellation)
     {
         var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);
-        if (proof is null) return CommitProofResult.Reject($"its commit proof is invalid: {problem}");
+        if (proof is null)
+            return CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {problem}");
         var paths = files.ToDictionary(file => file.Path, file => Path.Combine(folder, file.Path));
         var compared = GitCommitFileVerifier.Run(
             proof.Chain, file => paths.GetValueOrDefault(file.Path), isHashed: true, cancellation);
         return compared.Fault.Length == 0 ? new CommitProofResult(proof, compared, "")
-            : CommitProofResult.Reject($"its commit proof is invalid: {compared.Fault}") with { Compared = compared };
+            : CommitProofResult.Reject(
+                $"the proof that its files match their Git commit is invalid: {compared.Fault}") with
+            {
+                Compared = compared,
+            };
     }
 
     private void Reject(Entry entry, string problem)
@@ -105,6 +123,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
             LogRejected(entry.Model, problem);
     }
 
-    [LoggerMessage(2501, LogLevel.Warning, "Rejected the commit proof of {Model}: {Problem}")]
+    [LoggerMessage(
+        2501, LogLevel.Warning, "Rejected the proof that the files of {Model} match their Git commit: {Problem}")]
     private partial void LogRejected(string model, string problem);
 }

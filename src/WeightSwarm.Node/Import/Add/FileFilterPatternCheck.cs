@@ -26,7 +26,7 @@ internal static class FileFilterPatternCheck
             var choice = new ModelFileFilter([pattern], []);
             if (scan.Files.Any(file => file.IsIncluded && choice.IsIncluded(file.Path))) continue;
             var count = scan.Files.Count(file => choice.IsIncluded(file.Path));
-            if (count == 0) yield return $"warning: --include '{pattern}' matches no files that would be left out";
+            if (count == 0) yield return $"warning: --include '{pattern}' matches no files that are skipped by default";
             else if (count < scan.Files.Length) throw new ControlException(
                 CommandExitCode.Usage, "include-leaves-nothing-out",
                 $"--include '{pattern}' matches only files that are included anyway, and does not exclude the " +

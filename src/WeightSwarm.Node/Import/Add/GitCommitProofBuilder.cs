@@ -15,8 +15,8 @@ internal sealed class GitCommitProofBuilder(ContentAddressedStore store, Clock c
     private readonly GitCommitFetcher _source = new(clock);
 
     /// <summary>
-    /// Builds and stores the commit proof for the files in <paramref name="root"/>. Returns an empty result if the
-    /// revision is not a Git commit.
+    /// Builds and stores the proof that the files in <paramref name="root"/> match their Git commit. Returns an empty
+    /// result if the revision is not a Git commit.
     /// </summary>
     public async Task<CommitProofCreationResult> MakeAsync(
         AddModelRequest request, string root, string revision, HashedModel model, CancellationToken cancellation)

@@ -4,7 +4,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// A program's model folder that was searched. The problem is empty if the folder was read or does not exist.
+/// A folder that was searched for another program's models. <c>Problem</c> says why it could not be read; it is empty
+/// if the folder was read or does not exist.
 /// </summary>
 public sealed record SearchedToolCache(ToolCacheFolder Store, string Problem);
 

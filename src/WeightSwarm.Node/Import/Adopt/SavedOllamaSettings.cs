@@ -24,12 +24,18 @@ internal static class SavedOllamaSettings
         AtomicFile.Write(path, setup.ToByteArray(), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
     }
 
-    /// <summary>Returns Ollama settings by ORG/MODEL and weights' SHA-256; null if missing or not public.</summary>
+    /// <summary>
+    /// Looks up saved Ollama settings by model name (ORG/MODEL) and the SHA-256 of the weights. Returns null if there
+    /// are none, or if the model came from a private registry.
+    /// </summary>
     public static OllamaSetupInfo? Find(StateFolder state, string model, Hash256 weights) =>
         FindForOwner(state, model, weights) is { } setup && OllamaModelName.Parse(setup.Name) is { IsPublic: true }
             ? setup : null;
 
-    /// <summary>Returns a model's Ollama settings, even from a private registry; null if missing or damaged.</summary>
+    /// <summary>
+    /// Returns a model's saved Ollama settings; null if missing or damaged. Unlike <see cref="Find"/>, it includes
+    /// models that came from a private registry.
+    /// </summary>
     public static OllamaSetupInfo? FindForOwner(StateFolder state, string model, Hash256 weights)
     {
         try

@@ -34,7 +34,10 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
 
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>The download server, token and proxy. A later <c>add</c> can replace them. Not for torrents.</summary>
+    /// <summary>
+    /// The server, access token and proxy used for the download; unused if the source is a torrent. A later <c>add</c>
+    /// command can replace them.
+    /// </summary>
     public HubConnectionInfo Access => _access;
 
     /// <summary>Cancelled when <see cref="Access"/> is replaced. Read before that property to avoid a race.</summary>

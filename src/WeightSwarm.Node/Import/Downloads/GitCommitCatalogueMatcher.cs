@@ -55,8 +55,8 @@ internal sealed class GitCommitCatalogueMatcher(
     }
 
     /// <summary>
-    /// Marks each matching catalogue entry that this node authored as having either the entire commit or only some of
-    /// its files, and records the aliases. Returns the plan with its existing entry updated.
+    /// Updates this node's own catalogue entries for a Git commit to say whether they have all of its files or only
+    /// some. Also records the model's branches, tags and former names. Returns the plan with the updated entry.
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {

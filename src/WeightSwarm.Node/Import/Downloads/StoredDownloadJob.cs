@@ -58,14 +58,14 @@ internal sealed record StoredDownloadJob(
         Lookup is null && other.Lookup is null && Model == other.Model && IsTorrent == other.IsTorrent
             && Key == other.Key;
 
-    /// <summary>Returns a copy with the hub and proxy, omitting the secrets.</summary>
+    /// <summary>Returns a copy with the given download server and proxy, but without their credentials.</summary>
     public StoredDownloadJob WithAccess(HubConnectionInfo access) => this with
     {
         Hub = access.Hub,
         Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
     };
 
-    /// <summary>Returns the stored hub and proxy.</summary>
+    /// <summary>Returns the job's saved download server and proxy, which have no credentials.</summary>
     public HubConnectionInfo RestoreAccess() =>
         new(Hub, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
 }

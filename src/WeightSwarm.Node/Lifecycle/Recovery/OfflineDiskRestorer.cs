@@ -183,7 +183,8 @@ internal sealed class OfflineDiskRestorer(
         if (Entry.ProofHash is null) return null;
         byte[]? bytes;
         using (FileUserImpersonation.ReadAsRoot()) bytes = model.ReadProof(Entry);
-        return bytes is null ? CommitProofResult.Miss("its commit proof is not on these disks")
+        return bytes is null
+            ? CommitProofResult.Miss("the proof that its files match their Git commit is not on these disks")
             : CommitProofProvider.CheckFiles(bytes, content, files, target, cancellation);
     }
 }

@@ -12,7 +12,8 @@ internal sealed class AuditDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSo
         var (view, copies) = await inbox.QueryAsync(core => (core?.View, core?.Audits.Failed), cancellation);
         var failed = view is null ? 0 : GetFailedCopies(copies!.Keys, view).Count;
         return failed == 0 ? [] : [new Diagnostic(
-            DiagnosticKinds.AuditsFailed, "", $"Copies on other nodes that failed an audit and do not count: {failed}",
+            DiagnosticKinds.AuditsFailed, "",
+            $"Copies on other nodes that failed an audit and do not count towards the target: {failed}",
             "Other nodes will replace them; `weightswarm why MODEL` lists their holders")];
     }
 

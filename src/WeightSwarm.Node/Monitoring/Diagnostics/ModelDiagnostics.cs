@@ -36,7 +36,10 @@ internal sealed class ModelDiagnostics(
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
 
-    /// <summary>Reports the models that changed at their origin: those held here, or all for the founder.</summary>
+    /// <summary>
+    /// Reports models that have changed or disappeared at their download URL. The network's founder is told about all
+    /// such models, and other nodes only about those that they store.
+    /// </summary>
     private static Diagnostic? CheckOrigins(SwarmView view, bool isFounder)
     {
         var changed = view.Models
@@ -76,7 +79,7 @@ internal sealed class ModelDiagnostics(
         var text = stuck.Count > 1
             ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
                 SentenceFormatter.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
-            : risk == ModelLossRisk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
+            : risk == ModelLossRisk.Lost ? $"Part of {first.Model} is lost: no node has a copy that can be relied on"
             : $"{first.Model} is down to its last copy, and no node is making another";
         var remedy = why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
             : why is { SharesDomain: true } && SharedSubnetCheck.Check(view, now, isFounder) is { } subnet

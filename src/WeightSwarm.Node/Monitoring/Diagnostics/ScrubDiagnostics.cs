@@ -56,7 +56,7 @@ internal sealed class ScrubDiagnostics(
             "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
     }
 
-    /// <summary>Returns the Unix time before which a slice must have been last read to be overdue.</summary>
+    /// <summary>Returns the cut-off in Unix milliseconds: a slice last read before it is overdue for a scrub.</summary>
     private static long GetLatestMs(long periodMs, long nowMs) =>
         nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
 

@@ -11,7 +11,8 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
     private const int MaxFiles = 200_000, MaxPages = 4_000, MaxLicenceFiles = 4, MaxLicenceBytes = 1 << 20;
 
     /// <summary>
-    /// The client for branches and tags, which not every mirror lists. It may give up sooner than the main client.
+    /// The client used to list branches and tags. It may stop retrying sooner than the main client, because not every
+    /// mirror supports that request.
     /// </summary>
     public HuggingFaceClient? RefsClient { get; init; }
 

@@ -17,10 +17,13 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     private readonly Lock _lock = new();
     private Dictionary<Hash256, byte[]> _filters = [];
 
-    /// <summary>The total size of the filters, in bytes.</summary>
+    /// <summary>The total size of the manifests' Bloom filters, in bytes.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Returns the models with matching files, and the entries whose manifest must be fetched.</summary>
+    /// <summary>
+    /// Returns the models with matching files, and the models that could not be searched because their manifests are
+    /// not stored locally.
+    /// </summary>
     /// <param name="catalogue">All catalogue entries. The filters of any other manifests are dropped.</param>
     /// <param name="query">The files to find.</param>
     /// <param name="cancellation">Cancels the search.</param>

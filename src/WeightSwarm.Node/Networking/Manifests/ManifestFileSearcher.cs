@@ -36,7 +36,10 @@ internal sealed class ManifestFileSearcher(
             : await FetchAndSearchAsync(absent, query.Matches, cancellation);
     }
 
-    /// <summary>Searches all manifests, local ones first and then the rest in order, for at most 15 seconds.</summary>
+    /// <summary>
+    /// Searches the given models' manifests for files, for at most 15 seconds. Starts with the locally stored
+    /// manifests, then fetches the rest in the given order.
+    /// </summary>
     public Task<ManifestSearchResult> FindAllAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation) =>
         FetchAndSearchAsync(

@@ -58,7 +58,10 @@ internal sealed class WebSeedRegistry : IDisposable
             .OrderBy(warning => warning.Text, StringComparer.Ordinal),
     ];
 
-    /// <summary>Whether a server or model is in a backoff, so that <see cref="IsUsable"/> depends on time.</summary>
+    /// <summary>
+    /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
+    /// <see cref="IsUsable"/> can change just because time passes.
+    /// </summary>
     public bool HasBackoff => _servers.Select(server => server.Value.Health)
         .Concat(_models.Select(model => model.Value.Health))
         .Any(health => health.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);

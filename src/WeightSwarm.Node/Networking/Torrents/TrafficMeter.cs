@@ -20,7 +20,9 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
 
     private sealed record ByteCountSample(long Up, long Down, long Relayed, long Ms);
 
-    /// <summary>Counts bytes that were downloaded from a hub, which the torrent engine does not see.</summary>
+    /// <summary>
+    /// Counts bytes downloaded directly from a model hub such as Hugging Face, which the torrent engine does not see.
+    /// </summary>
     public void AddHubBytes(long bytes) => Interlocked.Add(ref _hubBytes, bytes);
 
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)

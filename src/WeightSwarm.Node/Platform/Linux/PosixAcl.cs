@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Reads and extends the access control list of a file or folder. See acl(5).</summary>
 public static class PosixAcl
 {
-    /// <summary>The permission bits of an entry.</summary>
+    /// <summary>The permission bits of an ACL entry: read, and execute (traverse, for a folder).</summary>
     public const int Read = 4, Search = 1;
 
     // The entry tags, in the order in which the attribute stores them.
@@ -30,7 +30,7 @@ public static class PosixAcl
         if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0) throw CreateException(realPath);
     }
 
-    /// <summary>Returns a file's entries; none if it has only a mode.</summary>
+    /// <summary>Returns a file's ACL entries; empty if it has only ordinary permission bits.</summary>
     internal static List<(int Tag, int Rights, uint Id)> ReadEntries(string path)
     {
         var bytes = new byte[MaxBytes];

@@ -36,7 +36,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     /// <summary>Returns a path to a file in this folder that stays valid if the folder is moved or replaced.</summary>
     public string GetEntryPath(string name) => $"{LinuxFiles.GetProcPath(_handle)}/{name}";
 
-    /// <summary>Runs synchronous work on a file in this folder, with the permissions of the folder's user.</summary>
+    /// <summary>Runs synchronous work on a file in this folder, with the permissions of <see cref="User"/>.</summary>
     /// <exception cref="UnauthorizedAccessException">The user lacks permission.</exception>
     public T Run<T>(string name, Func<string, T> work)
     {

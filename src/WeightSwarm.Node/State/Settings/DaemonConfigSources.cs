@@ -29,9 +29,9 @@ public sealed record DaemonConfigSources(
         new("", false, _ => null, ImmutableDictionary<string, ImmutableArray<string>>.Empty);
 
     /// <summary>
-    /// Selects the configuration file: the one specified, otherwise the one in the state folder of a container,
-    /// otherwise the system file if the state folder is the system's, otherwise the user's file in $XDG_CONFIG_HOME or
-    /// ~/.config.
+    /// Selects the configuration file. An explicitly specified path takes precedence. Otherwise a container uses the
+    /// file in its state folder, the system service uses <see cref="SystemFile"/>, and any other daemon uses the file
+    /// in $XDG_CONFIG_HOME or ~/.config.
     /// </summary>
     /// <param name="explicitPath">The value of <c>--config</c>; may be empty.</param>
     /// <param name="stateFolder">Absolute.</param>

@@ -6,7 +6,10 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal sealed record ConfigFileDonation(Guid Id, long Bytes);
 
-/// <summary>The size that WEIGHTSWARM_DONATE last gave for a folder, whether or not it could be applied.</summary>
+/// <summary>
+/// The quota that the WEIGHTSWARM_DONATE environment variable last specified for a donated folder, whether or not it
+/// could be applied.
+/// </summary>
 /// <param name="Bytes">The size.</param>
 /// <param name="Superseded">A size set by an earlier command that is still to be replaced; null if none.</param>
 internal sealed record EnvironmentDonationSize(long Bytes, long? Superseded);

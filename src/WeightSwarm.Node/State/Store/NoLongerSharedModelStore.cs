@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class NoLongerSharedModelStore
 {
     /// <summary>
-    /// The key prefix in the <c>meta</c> table for a model that is no longer shared. The value is the number of the
-    /// rule that declines the model.
+    /// The key prefix in the <c>meta</c> table for a model that the owner has stopped sharing. The value is the number
+    /// of the rule that stops this node from storing the model again.
     /// </summary>
     internal const string Prefix = "unshared:";
 
@@ -26,15 +26,21 @@ internal sealed class NoLongerSharedModelStore
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
-    /// <summary>Returns the number of the rule against hosting a model; null if the model is shared.</summary>
+    /// <summary>
+    /// Returns the number of the rule that stops this node from storing a model that the owner no longer shares; null
+    /// if the model is shared.
+    /// </summary>
     internal int? GetRule(Hash256 model) => _database.Read(session => (int?)session.GetMeta(Prefix + model));
 
-    /// <summary>Durably marks a model as no longer shared, while the given rule against hosting it exists.</summary>
+    /// <summary>
+    /// Durably marks a model as no longer shared. <paramref name="rule"/> is the number of the rule that stops this
+    /// node from storing it; the mark lasts as long as that rule.
+    /// </summary>
     public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
 
     /// <summary>
-    /// Marks a model as no longer shared and returns the number of the rule against hosting it. Creates an unpublished
-    /// rule if the model has none.
+    /// Marks a model as no longer shared, and returns the number of the rule that stops this node from storing it. If
+    /// there is no such rule, creates one that is not published to the network.
     /// </summary>
     internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
     {

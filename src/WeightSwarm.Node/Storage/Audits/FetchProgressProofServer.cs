@@ -83,9 +83,9 @@ internal sealed partial class FetchProgressProofServer(
         }
     }
 
-    [LoggerMessage(3050, LogLevel.Debug, "Cannot answer a progress challenge from {Peer} for slice {Slice} now: busy")]
+    [LoggerMessage(3050, LogLevel.Debug, "Too busy to send {Peer} proof of download progress on slice {Slice}")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3051, LogLevel.Warning, "{Model}: cannot prove progress on slice {Slice}: {Problem}")]
+    [LoggerMessage(3051, LogLevel.Warning, "{Model}: cannot prove download progress on slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

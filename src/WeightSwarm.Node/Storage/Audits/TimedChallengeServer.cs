@@ -64,7 +64,8 @@ internal sealed partial class TimedChallengeServer(
     }
 
     [LoggerMessage(
-        3030, LogLevel.Debug, "Not hashing slice {Slice} for {Peer}: busy or over the limit for timed hashes")]
+        3030, LogLevel.Debug,
+        "Ignoring a timed audit of slice {Slice} from {Peer}: this node is busy or the rate limit was reached")]
     private partial void LogBusy(string peer, int slice);
 
     [LoggerMessage(3031, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]

@@ -38,9 +38,9 @@ internal sealed class DonationLedger
     public CacheEvictionRequests Cache { get; }
 
     /// <summary>
-    /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). Quota 0
-    /// forgets an unavailable donation at once, and a donation that has moved is recognised by its marker file. The
-    /// change is on disk when the call returns.
+    /// Donates a folder or changes its quota. A quota of 0 starts emptying the folder to give the space back, or
+    /// unregisters the folder immediately if it is unavailable. A donated folder that has moved is recognised by its
+    /// marker file. The change is on disk when the call returns.
     /// </summary>
     /// <param name="quotaBytes">0 or more.</param>
     /// <param name="path">Absolute; null or empty for the default. Created if missing. If the folder belongs to another
@@ -149,8 +149,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Recovers the default donation from its marker file after the database's list of donations was lost. If the
-    /// marker has no quota, the quota is set to the current usage, so nothing new is stored.
+    /// Registers the default donated folder again, from its marker file, after the database lost its list of donated
+    /// folders. If the marker has no quota, the quota is set to the current usage, so nothing new is stored.
     /// </summary>
     public void RecoverDefault()
     {
@@ -240,7 +240,9 @@ internal sealed class DonationLedger
         lock (_lock) _accounts.GetValueOrDefault(donation)?.BackOff(Elapsed, initialBackoff, maxBackoff);
     }
 
-    /// <summary>Records that a slice was written durably, which resets the backoff.</summary>
+    /// <summary>
+    /// Records that a slice was written durably, which resets the folder's backoff for failed writes.
+    /// </summary>
     public void OnWriteSucceeded(Guid donation)
     {
         lock (_lock) _accounts.GetValueOrDefault(donation)?.ResetBackoff();
@@ -327,7 +329,10 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Returns the folder to donate: the given path, or the system service's subfolder in it.</summary>
+    /// <summary>
+    /// Returns the folder to donate for a path. That is the path itself, unless the system service uses a subfolder of
+    /// its own there.
+    /// </summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
             ? existing : ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(path));
@@ -415,7 +420,10 @@ internal sealed class DonationLedger
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
             $"giving {known.Path} back: its contents will move to another donation or to other nodes",
-            isAway ? $"no data can move: {status.Reason}. To forget the folder instead, run this command again" : "");
+            isAway
+                ? $"the folder's data cannot be moved elsewhere: {status.Reason}. To forget the folder instead, " +
+                  "run this command again"
+                : "");
     }
 
     private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message) =>

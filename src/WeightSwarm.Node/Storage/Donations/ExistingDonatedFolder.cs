@@ -11,7 +11,10 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed record ExistingDonatedFolder(
     string Path, DonatedFolderMarkerFile? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
-    /// <summary>Finds the donated folder at a path: the path itself, or the system service's subfolder.</summary>
+    /// <summary>
+    /// Returns the real path of the donated folder at a location. If the location itself is not donated but has a
+    /// subfolder created for the system service, returns that subfolder.
+    /// </summary>
     public static string Locate(string path)
     {
         var real = DonatedFolderPaths.Resolve(path);

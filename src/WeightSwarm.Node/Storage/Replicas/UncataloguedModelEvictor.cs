@@ -12,14 +12,15 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
 {
-    /// <summary>Returns a copy of a request to free space that lists only models in the catalogue.</summary>
+    /// <summary>Returns a copy of a request to free space, without the models that are not in the catalogue.</summary>
     public FreeUpSpaceRequest KeepCatalogued(FreeUpSpaceRequest demand) =>
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
-    /// Records the slices that only the owner's command can free, and trashes those past the deadline.
-    /// <paramref name="demands"/> must be all current requests to free space; <paramref name="nowMs"/> is Unix time, or
-    /// null if the clock is suspect.
+    /// Applies requests to free space to the models that are not in the catalogue. Their slices go to the trash if the
+    /// owner's deadline has passed, and are otherwise marked as waiting for the owner to delete them.
+    /// <paramref name="demands"/> must be all current requests; <paramref name="nowMs"/> is Unix time, or null if the
+    /// clock may be wrong.
     /// </summary>
     public void Update(IEnumerable<FreeUpSpaceRequest> demands, long? nowMs)
     {
@@ -38,8 +39,8 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;
 
     /// <summary>
-    /// Selects which slices of uncatalogued models to free. Catalogued models are counted as freed first, since other
-    /// nodes can take them over.
+    /// Selects the slices of uncatalogued models that must be deleted to free the requested space. Assumes that
+    /// catalogued models are removed first, since other nodes can take them over.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(FreeUpSpaceRequest demand)
     {

@@ -34,8 +34,9 @@ internal readonly record struct SliceReplicaTally(
 
 /// <summary>
 /// Counts the replicas of each slice of one model, without allocating per slice. The nodes that store the model are
-/// sorted by preference once. Each slice then takes one pass over them and the announced fetches. The pass flags nodes
-/// in the <see cref="PlannerNodeTable"/>, for placing new replicas, and records each replica's status.
+/// sorted by preference once, and each count iterates over them and the announced fetches. Counting also records which
+/// replicas count towards the target, and flags the nodes in the <see cref="PlannerNodeTable"/> that cannot take a new
+/// one.
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
@@ -72,10 +73,15 @@ internal sealed class ModelReplicaCounter
 
     public ModelReplicationSnapshot Model { get; }
 
-    /// <summary>How many more replicas of this model slice may count on new or distrusted nodes.</summary>
+    /// <summary>
+    /// How many more replicas on new or distrusted nodes may count towards the current slice's replica target.
+    /// </summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>Limit on this model slice's replicas and fetches counted on new or distrusted nodes.</summary>
+    /// <summary>
+    /// Maximum number of replicas on new or distrusted nodes that count towards the current slice's replica target.
+    /// Includes replicas that are still being fetched.
+    /// </summary>
     public int ProbationMax => _probation.GetMax();
 
     /// <summary>Whether each replica of the current model slice counts, in the order of the model's nodes.</summary>
@@ -119,7 +125,10 @@ internal sealed class ModelReplicaCounter
         return low;
     }
 
-    /// <summary>Checks a node's announcement that it is fetching a model slice, ignoring failure domains.</summary>
+    /// <summary>
+    /// Decides whether a node's announced fetch of a slice counts as a replica in progress. Does not check for failure
+    /// domain conflicts.
+    /// </summary>
     public ClaimCountingDecision EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
         node < 0 ? ClaimCountingDecision.NoRecord
         : _nodes.IsHolding(node) ? ClaimCountingDecision.Holds
@@ -186,7 +195,10 @@ internal sealed class ModelReplicaCounter
     private NodeOnlineStatus GetPresence(int holder) =>
         _nodeIndexes[holder] < 0 ? NodeOnlineStatus.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
-    /// <summary>Classifies a replica by how long its node or volume has been away, whichever is longer.</summary>
+    /// <summary>
+    /// Returns a replica's online status, based on how long its node has been offline or its disk unavailable,
+    /// whichever is longer.
+    /// </summary>
     public NodeOnlineStatus GetPresence(int holder, int slice)
     {
         var node = GetPresence(holder);
@@ -284,7 +296,10 @@ internal sealed class ModelReplicaCounter
         _valid.RemoveAll(_doesNotFit);
     }
 
-    /// <summary>Whether a fetch is uncounted: its failure domain is taken or too many nodes are new.</summary>
+    /// <summary>
+    /// Returns true if an announced fetch must not count as a replica: its failure domain already has one, or new and
+    /// distrusted nodes already have their maximum. Otherwise marks the node and its failure domains as taken.
+    /// </summary>
     private bool DoesNotFit((SliceFetchAnnouncement Claim, int Node) claim)
     {
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;

@@ -16,7 +16,9 @@ internal enum NodeOnlineStatus : byte
     Present,
     /// <summary>Unreachable only briefly, so the node still counts as online.</summary>
     Online,
-    /// <summary>Offline, but the node still counts as recently seen.</summary>
+    /// <summary>
+    /// Offline, but seen so recently that the node's replicas still count when deciding how urgent a repair is.
+    /// </summary>
     Recent,
     /// <summary>Offline, but within the grace period during which the node's replicas still count.</summary>
     Grace,
@@ -96,7 +98,10 @@ internal sealed class PlannerNodeTable
     /// <summary>For each node, whether it was first seen only recently.</summary>
     public bool[] Young { get; }
 
-    /// <summary>For each node, whether it is new or failed audits, which caps how many replicas count.</summary>
+    /// <summary>
+    /// For each node, whether it is new or has failed audits. Only a limited number of replicas on such nodes count
+    /// towards a slice's replica target.
+    /// </summary>
     public bool[] OnProbation { get; }
 
     /// <summary>For each node, whether it went offline in a mass outage and still counts as recently seen.</summary>
@@ -132,7 +137,10 @@ internal sealed class PlannerNodeTable
         Locations?.StartSlice(target);
     }
 
-    /// <summary>The flags set for the current model slice. Slices with equal flags have the same candidates.</summary>
+    /// <summary>
+    /// The flags that exclude nodes from receiving the current model slice. Two slices with equal flags can be placed
+    /// on the same nodes.
+    /// </summary>
     public ReadOnlySpan<(int Node, NodeExclusionKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
 
     public void MarkHolding(int node)

@@ -20,9 +20,9 @@ public sealed record NextReplicaTimeEstimate(
 }
 
 /// <summary>
-/// Estimates when models get their next replica, from the rate of a running fetch if there is one, otherwise from the
-/// planner's delays. <see cref="Selection.UnplaceableSliceFinder"/> determines whether any node can store it. An
-/// instance is valid for one view at one time, and is not thread-safe.
+/// Estimates when models get their next replica. Uses the rate of a running fetch if there is one, and otherwise the
+/// time that nodes wait before starting one. To find out whether any node can store the replica, use
+/// <see cref="Selection.UnplaceableSliceFinder"/>. Valid for one snapshot of the network at one time. Not thread-safe.
 /// </summary>
 public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
 {
@@ -52,7 +52,10 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         node.FreeBytes >= model.Entry.GetSliceBytes(slice) && node.Declines.FindMatchingRule(model.Entry) is null
         && !model.Holders.Any(holder => holder.Node == node.Id && holder.Verified.Contains(slice)));
 
-    /// <summary>Lists the nodes that have started or advanced a fetch within the shortest claim lifetime.</summary>
+    /// <summary>
+    /// Lists the nodes that have recently started or advanced a fetch. "Recently" means within the shortest timeout
+    /// after which a fetch counts as stalled.
+    /// </summary>
     private List<NetworkMemberSnapshot> FindBusyNodes() =>
     [
         .. view.Watched.SelectMany(model => model.Claims)

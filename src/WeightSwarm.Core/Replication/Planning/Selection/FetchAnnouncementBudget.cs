@@ -15,8 +15,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed class FetchAnnouncementBudget
 {
     /// <summary>
-    /// Upper bound on the concurrent fetches allowed by high throughput, since each may be a torrent with its own
-    /// peers. Repairs of a last replica have a separate allowance of the same size.
+    /// Maximum number of concurrent fetches, however fast the node is, since each may be a torrent with its own peers.
+    /// Fetches of slices that have only one replica left have a separate limit of the same size.
     /// </summary>
     public const int MaxClaims = 32;
 

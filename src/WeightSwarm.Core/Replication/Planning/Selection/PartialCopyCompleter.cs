@@ -14,28 +14,34 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ulong Score, long MissingBytes);
 
 /// <summary>
-/// Fetches the rest of a partly stored model if <see cref="HolderRetentionRanking"/> selects this node to store all of
-/// it. Partial copies on other nodes then become surplus, and those nodes delete them. Fetches one slice at a time,
-/// only while there is nothing else to fetch, and at most <see cref="BytesPerStep"/> per lowest-urgency delay step (an
-/// hour).
+/// Gathers a model that is spread over several nodes into a complete copy on this one, if
+/// <see cref="HolderRetentionRanking"/> selects this node for that. The other nodes then delete their surplus slices.
+/// Fetches one slice at a time, only while there is nothing else to fetch, and at most <see cref="BytesPerStep"/> per
+/// hour (with the default timings).
 /// </summary>
 internal sealed class PartialCopyCompleter
 {
-    /// <summary>Download budget in bytes per lowest-urgency delay step (an hour). It does not accumulate.</summary>
+    /// <summary>
+    /// Maximum bytes downloaded per hour to complete partly stored models. Unused allowance does not carry over. The
+    /// interval is the timing profile's <c>U3.StepMs</c>, so it can differ from an hour.
+    /// </summary>
     public const long BytesPerStep = 1L << 30;
 
     private (Hash256 Model, int Slice)? _current;
     private long? _nextMs;
 
-    /// <summary>When (monotonic) the next slice of a partial copy may be fetched; null if none is waiting.</summary>
+    /// <summary>
+    /// Monotonic time at which the next missing slice of a partly stored model may be fetched; null if none is waiting.
+    /// </summary>
     public long? DueMs { get; private set; }
 
     /// <summary>Whether this node is fetching a slice in order to complete its copy, rather than as a repair.</summary>
     public bool IsFetching(Hash256 model, int slice) => _current == (model, slice);
 
     /// <summary>
-    /// Returns the plan step that fetches the next slice of the most nearly complete partial copy, or null.
-    /// <paramref name="spareBytes"/> is the free space that no repair needs; 0 while this node is busy with repairs.
+    /// Chooses the partly stored model that is closest to complete, and returns a step that fetches its next slice;
+    /// null if none should be fetched now. <paramref name="spareBytes"/> is the free space that no repair needs; 0
+    /// while this node is busy with repairs.
     /// </summary>
     public ReplicationPlanStep? Decide(
         SwarmView view, LocalPlannerInput own, List<PartialCopy> copies, long spareBytes, Instant now)

@@ -53,8 +53,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Estimates how many bytes of the missing model slices other nodes can store. Each node contributes the size of
-    /// the slices counted so far that it could take, up to 3/4 of its free space.
+    /// Estimates how many bytes of the under-replicated slices passed to <see cref="Count"/> other nodes can store.
+    /// Each node is assumed to take every slice that it is eligible for, up to 3/4 of its free space.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -72,7 +72,10 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>The rendezvous score in this node's fetch announcements for the selected group of slices.</summary>
+    /// <summary>
+    /// This node's rendezvous hash score for the slices chosen with <see cref="SelectGroup"/>. The node includes it
+    /// when it announces that it is fetching one of them.
+    /// </summary>
     public ulong OwnScore { get; private set; }
 
     /// <summary>This node's rendezvous hash score for the current model.</summary>
@@ -83,7 +86,10 @@ internal sealed class ReplicaPlacementRanker
 
     private PlacementOrder Order => _order ??= new PlacementOrder(_nodes, _entry!);
 
-    /// <summary>Selects the model, and the group containing the given slice, that later queries refer to.</summary>
+    /// <summary>
+    /// Sets the model and slice that later calls on this object refer to. Consecutive slices form groups that share one
+    /// rendezvous hash score.
+    /// </summary>
     public void SelectGroup(Entry model, int slice)
     {
         if (model.ModelId != _entry?.ModelId)
@@ -100,7 +106,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Counts the nodes that could store the last counted model slice. Call <see cref="SelectGroup"/> for it first.
+    /// Counts the nodes that could store the current slice (the one whose replicas were last counted), and returns this
+    /// node's position among them. Call <see cref="SelectGroup"/> for the slice first.
     /// </summary>
     public FetchCandidateRank Count(long bytes)
     {
@@ -118,7 +125,10 @@ internal sealed class ReplicaPlacementRanker
         _requestedOfEligible = 0;
     }
 
-    /// <summary>Like <see cref="Count"/>, but leaves each node's total of requested bytes unchanged.</summary>
+    /// <summary>
+    /// Ranks this node for the current slice like <see cref="Count"/>, but does not add the slice's size to
+    /// <see cref="OthersUsableBytes"/>.
+    /// </summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -151,8 +161,9 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Finds the higher-ranked nodes that are fetching the model and could store the last counted slice. Untrusted
-    /// nodes count only up to their replica limit. Call <see cref="SelectGroup"/> for the slice first.
+    /// Finds the nodes that are already fetching the model and have priority over this node for the current slice (the
+    /// one whose replicas were last counted). New or distrusted nodes are included only as far as their replicas would
+    /// count. Call <see cref="SelectGroup"/> for the slice first.
     /// </summary>
     public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -174,9 +185,9 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Whether this node should stop fetching a model that it has just started, because enough higher-ranked nodes are
-    /// making complete copies. Otherwise conflicts would be settled per slice group, splitting one copy across nodes.
-    /// Call <see cref="SelectGroup"/> for the last counted slice first.
+    /// Whether this node should abandon a model that it has just started fetching, because enough nodes with priority
+    /// over it are making complete copies. Without this check, each node would win some slices and one copy would be
+    /// split between them. First count a slice's replicas and call <see cref="SelectGroup"/> for it.
     /// </summary>
     public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -207,8 +218,9 @@ internal sealed class ReplicaPlacementRanker
         _nodes.Locations?.GetCrowding(node) ?? ExceededLocationLimits.None;
 
     /// <summary>
-    /// Returns the highest-ranked node, possibly this one, that could store the last counted model slice, or -1. Call
-    /// <see cref="SelectGroup"/> for it first. <paramref name="freeBytes"/> is each node's remaining space, by index.
+    /// Returns the index of the preferred node for storing the current slice (the one whose replicas were last
+    /// counted), or -1 if none can. It may be this node. Call <see cref="SelectGroup"/> for the slice first.
+    /// <paramref name="freeBytes"/> is each node's remaining space, by index.
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
     {
@@ -242,7 +254,10 @@ internal sealed class ReplicaPlacementRanker
         return (slice - (int)group * size + slices) % slices;
     }
 
-    /// <summary>Whether a node may fetch the model slice, so that lower-ranked nodes wait for it.</summary>
+    /// <summary>
+    /// Whether a node is online, trusted and accepts new replicas. Nodes after it in the placement order give such a
+    /// node time to fetch a slice first.
+    /// </summary>
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 

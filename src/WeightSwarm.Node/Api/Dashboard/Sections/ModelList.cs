@@ -73,6 +73,6 @@ internal static class ModelList
                 : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
                 : $"{model.Whole} whole")}</span></p>
             """)
-        : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Other nodes count its copies</p>""")
+        : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Copies not tracked by this node</p>""")
         : change.IsOwner ? RenderRemoveButton(row.Model, change) : Html.None;
 }

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>A model in a list.</summary>
+/// <summary>The data for one row in the dashboard's lists of models.</summary>
 /// <param name="Model">Its catalogue entry.</param>
 /// <param name="Health">Its copies; null if it is not catalogued, or only other nodes monitor it.</param>
 /// <param name="Read">Its verification on this node; null if none of it is here.</param>

@@ -9,16 +9,17 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Decides in which donation a slice is stored, and creates the model's folder there. A model stays in one donation
-/// while that has space, and then continues in another.
+/// Decides in which donated folder a slice is stored, and creates the model's subfolder there. A model stays in one
+/// donated folder while that has space, and then continues in another.
 /// </summary>
 internal sealed class SlicePlacer(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, SliceTrashBin trash,
     IdenticalFileFinder identical, LocalModelSeeder locals)
 {
     /// <summary>
-    /// Chooses a donation with <paramref name="bytes"/> free, preferring those that have the model's files. If all are
-    /// full, empties trash to make space, which may unload the model. Returns null if that is not enough.
+    /// Chooses a donated folder with <paramref name="bytes"/> free, preferring those that have the model's files. If
+    /// all are full, empties trash to make space, and returns null if that is not enough. Emptying trash may remove the
+    /// model from the <see cref="ReplicaTable"/>.
     /// </summary>
     public async Task<Guid?> ChooseDonationAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping)
     {
@@ -34,8 +35,8 @@ internal sealed class SlicePlacer(
     }
 
     /// <summary>
-    /// Assigns a missing slice of a donated model to a folder with space for it, and returns that folder. Returns null
-    /// if there is none, or if the model was unloaded to make space.
+    /// Chooses and returns the folder into which a missing slice will be downloaded. Returns null if no donated folder
+    /// has space, or if emptying trash to make space removed the model from the <see cref="ReplicaTable"/>.
     /// </summary>
     public async Task<ReplicaFolder?> PlaceAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
@@ -53,7 +54,7 @@ internal sealed class SlicePlacer(
         return folder;
     }
 
-    /// <summary>Returns a loaded model's folder in a donation, creating it if necessary; null on failure.</summary>
+    /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>
     public async Task<ReplicaFolder?> OpenFolderAsync(LocalReplica replica, Guid donation, CancellationToken stopping)
     {
         if (replica.Folders.FirstOrDefault(folder => folder.Donation == donation) is { } known) return known;

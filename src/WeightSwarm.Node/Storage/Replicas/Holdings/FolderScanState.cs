@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed class FolderScanState
 {
     /// <summary>
-    /// Whether the folder has <c>ModelFolderFlag.Scan</c> set, meaning that the database may list none of its contents.
-    /// Hard-linked files are then scanned too.
+    /// Whether the folder is flagged for a full scan (<c>ModelFolderFlag.Scan</c>), because the database may be missing
+    /// all of its contents. A full scan includes hard-linked files, which are otherwise skipped.
     /// </summary>
     public bool IsFlagged { get; set; }
 
@@ -28,13 +28,19 @@ internal sealed class FolderScanState
     /// <summary>When the folder was last checked for changes, in monotonic milliseconds.</summary>
     public long StartedMs { get; set; }
 
-    /// <summary>The number of times that the daemon deleted or moved data here, which invalidates a scan.</summary>
+    /// <summary>
+    /// Counts the times that the daemon deleted or moved data in this folder. If it changes during a scan, the scan's
+    /// result is stale.
+    /// </summary>
     public int Changes { get; set; }
 
     /// <summary>The fingerprint of the folder's file metadata at the last check for changes.</summary>
     public long? Seen { get; set; }
 
-    /// <summary>The fingerprint of the folder's file metadata, and the stored slices, at the last scan.</summary>
+    /// <summary>
+    /// The state at the last scan: a fingerprint of the metadata of the folder's files, and the slices that were
+    /// stored.
+    /// </summary>
     public (long Fingerprint, SliceSet Stored)? Scanned { get; set; }
 
     /// <summary>The slices that the last scan found to have some data but not all.</summary>

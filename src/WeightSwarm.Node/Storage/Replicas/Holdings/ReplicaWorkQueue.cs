@@ -88,7 +88,7 @@ internal sealed class ReplicaWorkQueue
 
     public void Stop(Hash256 model, int slice) => Post(new StopFetchRequest(model, slice));
 
-    /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
+    /// <summary>Queues moving a slice to the trash, after this node has decided to give up its replica.</summary>
     public void MoveToTrash(CoreOutput.TrashSliceRequest release) =>
         Post(new TrashSliceRequest(release, NextSequence()));
 
@@ -125,14 +125,14 @@ internal sealed class ReplicaWorkQueue
     }
 
     /// <summary>
-    /// Loads and shares local models to match the database and the current network. The replica loop does this every
-    /// second; call it only to wait for the result.
+    /// Updates which local models are open and seeded, to match the database and the current network's catalogue. This
+    /// happens every second anyway; call it only to wait for the result.
     /// </summary>
     public Task ReconcileAsync() => RunAsync(done => new ReconcileReplicasRequest(done));
 
     /// <summary>
-    /// Switches networks: stops sharing and fetching for the current one, lets the caller replace the swarm core, then
-    /// reports the stored slices and free space to the new core.
+    /// Switches this node to another network. Stops sharing and fetching, lets the caller replace the protocol state
+    /// machine, and then reports the stored slices and free space to the new one.
     /// </summary>
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
     public Task ReplaceNetworkAsync(Func<Task> replaceCore) =>
@@ -167,7 +167,9 @@ internal sealed class ReplicaWorkQueue
     /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
     public void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
 
-    /// <summary>Runs a function on the replica loop, between two work items, and returns its result.</summary>
+    /// <summary>
+    /// Runs a function on the loop that manages local replicas, between two work items, and returns its result.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public async Task<T> InvokeAsync<T>(Func<CancellationToken, Task<T>> run)
     {
@@ -177,7 +179,7 @@ internal sealed class ReplicaWorkQueue
     }
 
     /// <summary>
-    /// Marks as stale the fetches and deletions of a model (null: all models) that the swarm core has requested so far.
+    /// Causes all fetch and deletion requests issued so far for a model to be ignored. Null means all models.
     /// </summary>
     internal async Task DiscardRequestsAsync(SwarmCoreWorkQueue inbox, Hash256? model, CancellationToken stopping)
     {
@@ -196,7 +198,7 @@ internal sealed class ReplicaWorkQueue
 
     internal void Post(WorkItem work) => _work.Writer.TryWrite(work);
 
-    /// <summary>Runs slow work outside the loop, and queues its result.</summary>
+    /// <summary>Runs slow work in the background so as not to block this queue, and then queues its result.</summary>
     internal void RunInBackground(Func<Task<WorkItem?>> work) => _background.Start(async () =>
     {
         if (await work() is { } next) Post(next);

@@ -13,8 +13,8 @@ internal sealed class SliceStateMachine
     private readonly SliceSet[] _sets;
 
     /// <summary>
-    /// Restores the states of an earlier run. If a slice is in several sets, held takes precedence.
-    /// <paramref name="model"/> is the name used in error messages.
+    /// Restores the slice states saved by an earlier run. A slice in <paramref name="held"/> counts as stored even if
+    /// it is also in another set. <paramref name="model"/> is the name used in error messages.
     /// </summary>
     public SliceStateMachine(string model, int slices, SliceSet held, SliceSet trash, SliceSet suspect)
     {

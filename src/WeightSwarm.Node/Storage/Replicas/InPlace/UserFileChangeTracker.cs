@@ -4,9 +4,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Remembers the file changes that the replica loop last handled in each of the owner's shared folders. The loop also
-/// handles changes after a file error, without the folder monitor knowing. The monitor therefore compares with this
-/// record; otherwise it would miss files that disappeared and returned between two of its checks.
+/// Remembers which file changes were last handled in each model folder that the owner shares. The folder monitor
+/// compares with this record rather than with its own last check, because a file error can also cause changes to be
+/// handled. Otherwise it would miss files that disappeared and returned between two of its checks.
 /// </summary>
 internal sealed class UserFileChangeTracker
 {

@@ -13,9 +13,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, SliceSet Duplicates, long FreedBytes);
 
 /// <summary>
-/// One search of a model folder for data that the database does not list. Created on the replica loop, where it
-/// captures the model's state; its methods then run on another thread. They throw <see cref="IOException"/> or
-/// <see cref="UnauthorizedAccessException"/> if the folder cannot be read.
+/// One search of a model folder for data that the database does not list. The constructor captures the model's state
+/// and must run on the loop that manages local replicas. The methods then run on another thread, and throw
+/// <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> if the folder cannot be read.
 /// </summary>
 internal sealed class FolderScan
 {
@@ -50,7 +50,10 @@ internal sealed class FolderScan
 
     public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
 
-    /// <summary>Verifies slices and deallocates unused zero blocks. Stops early if the model is unloaded.</summary>
+    /// <summary>
+    /// Verifies the slices found on disk, and frees the space of unused zero-filled blocks. Stops early once
+    /// <paramref name="isLoaded"/> returns false, meaning that the daemon has closed the model.
+    /// </summary>
     public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
     {
         var (intact, incomplete, elsewhere, freed) = (new List<int>(), new List<int>(), new List<int>(), 0L);
