@@ -18,7 +18,10 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
         return idle ?? [];
     }
 
-    /// <summary>Returns the monotonic time at which to close an idle stream. Monitoring counts as use.</summary>
+    /// <summary>
+    /// Returns the monotonic time at which to close a gossip stream for being idle. A direct stream is not idle while
+    /// one of its two nodes monitors the other's liveness.
+    /// </summary>
     public long GetDueMs(Session session, Instant now)
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;

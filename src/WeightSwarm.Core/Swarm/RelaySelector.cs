@@ -8,9 +8,9 @@ namespace WeightSwarm.Core.Swarm;
 public static class RelaySelector
 {
     /// <summary>
-    /// Returns up to eight online relays for a node, best first; none if it cannot use relays. Relays are ranked like
-    /// liveness monitors, so the node already has streams with the first ones, and different nodes load different
-    /// relays.
+    /// Returns up to eight online relays through which to reach a node, best first; none if it cannot use relays. They
+    /// are ranked by the same hash that selects the node's liveness monitors. The node is therefore already connected
+    /// to the first ones, and load is spread across the relays.
     /// </summary>
     public static IReadOnlyList<NodeId> Select(SwarmView view, NodeId target) =>
         view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } ? []

@@ -153,7 +153,9 @@ public sealed class SwarmCore
         _audits.Update(planned, now);
     }
 
-    /// <summary>Detects unresponsive peers, with timeouts scaled by the local health score.</summary>
+    /// <summary>
+    /// Detects unresponsive peers and publishes reports on them. Timeouts grow while this node is itself slow.
+    /// </summary>
     private void MonitorPeers(Instant now)
     {
         _parts.Trust.UpdateReach(now);
@@ -248,7 +250,10 @@ public sealed class SwarmCore
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
     /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
-    /// <summary>Returns the slice cache's space usage, excluding slices that <paramref name="read"/> needs.</summary>
+    /// <summary>
+    /// Returns how many bytes of the read cache can be evicted, are in use, or must be kept. Model slices that
+    /// <paramref name="read"/> needs are not counted.
+    /// </summary>
     public CacheSpaceBreakdown GetCacheRoom(SliceReadRequest read) =>
         View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
@@ -295,7 +300,7 @@ public sealed class SwarmCore
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
     public CuratorBudgetChecker Curation => _parts.Views.Curation;
-    /// <summary>The node records by author.</summary>
+    /// <summary>Each known node's published description of itself, by node id.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
     public ImmutableArray<byte> GetPublicKey(NodeId node) =>
@@ -336,7 +341,9 @@ public sealed class SwarmCore
 
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
-    /// <summary>Explains why this node is degraded; null if it is not.</summary>
+    /// <summary>
+    /// Explains why this node is currently too slow or poorly connected to assess other nodes; null if it is healthy.
+    /// </summary>
     public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock may be wrong; null if there is no sign of that.</summary>
     public string? ClockSuspectReason => _parts.Trust.ExplainClockSuspect(Now);
@@ -346,7 +353,8 @@ public sealed class SwarmCore
     /// </summary>
     public long PeersAheadMs => _parts.Clocks.GetPeersAheadMs(Now, _parts.Records.Timings);
     /// <summary>
-    /// How far the wall clock is behind the timestamps of stored records; 0 if it is not, or if peers agree with it.
+    /// How many milliseconds this node's wall clock is behind the timestamps of its stored records. It is 0 if the
+    /// clock is not behind, or if peers confirm the clock.
     /// </summary>
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
@@ -357,9 +365,9 @@ public sealed class SwarmCore
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
-    /// Whether this node is up to date enough to sign records automatically. Peers must agree with its clock, and it
-    /// must have synchronised with one of them. The others must have had two ping intervals to disagree or send missed
-    /// records.
+    /// Whether this node's clock and records are current enough for it to sign records automatically. Peers must agree
+    /// with its clock, and it must have synchronised with at least one. Two ping intervals must also have passed, so
+    /// that other peers could dispute the clock or send missed records.
     /// </summary>
     public bool IsCaughtUp
     {
@@ -371,8 +379,8 @@ public sealed class SwarmCore
         }
     }
     /// <summary>
-    /// Explains that another node is using this node's key; null if none is. The condition lasts for one lease period
-    /// after the last evidence.
+    /// A warning that another node is using this node's key; null if none is. After the last sign of that node, the
+    /// warning remains for the lifetime of a node's gossip records.
     /// </summary>
     public string? CloneReason => _parts.Clones.DescribeClone(Now);
 
@@ -380,8 +388,14 @@ public sealed class SwarmCore
     public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
     public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
-    /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
+    /// <summary>
+    /// Number of audits of other nodes' replicas since startup, and the total number of data blocks (Merkle leaves)
+    /// that they requested.
+    /// </summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
-    /// <summary>Number of fetch progress challenges since startup, and how many were answered correctly.</summary>
+    /// <summary>
+    /// How often since startup this node asked another to prove its download progress, and how many of the answers were
+    /// correct.
+    /// </summary>
     public (long Challenges, long Shown) ProgressChallenges => _parts.Progress.Count;
 }

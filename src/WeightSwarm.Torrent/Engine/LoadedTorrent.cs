@@ -166,7 +166,7 @@ internal sealed class LoadedTorrent
         }
     }
 
-    /// <summary>Records that the torrent has stopped. Returns true for the first report.</summary>
+    /// <summary>Records the error that stopped the torrent. Returns true if no error was recorded before.</summary>
     public bool Stop(string error)
     {
         lock (_lock)

@@ -28,7 +28,10 @@ internal sealed class OutgoingUtpSwitch(NativeTorrentSession session, TorrentEng
         Update();
     }
 
-    /// <summary>Turns uTP off for a while, because the session's connections were cut off without notice.</summary>
+    /// <summary>
+    /// Turns outgoing uTP off for five minutes after connections were lost abruptly. Peers would reject new uTP
+    /// connections as duplicates until the old ones time out.
+    /// </summary>
     public void OnCutOff()
     {
         lock (_lock) _cutOffAt = Stopwatch.GetTimestamp();

@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>One byte per piece, run-length encoded: values rarely change within a model slice. Immutable.</summary>
+/// <summary>
+/// An immutable array of one byte per torrent piece, such as its priority. It is run-length encoded, because
+/// neighbouring pieces usually have the same value.
+/// </summary>
 internal sealed class RunLengthPieceMap
 {
     private readonly EqualValueRange[] _runs;

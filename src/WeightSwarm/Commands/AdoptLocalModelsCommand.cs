@@ -88,8 +88,9 @@ internal static class AdoptLocalModelsCommand
     }
 
     /// <summary>
-    /// Lists the folders that the service cannot read, with the files needed there. A program's whole cache is listed,
-    /// because later models will be stored there too; a folder that the user named may contain much else.
+    /// Lists the folders that the service needs read access to, each with the model files in it. For another program's
+    /// cache this is the whole cache, because future models will be stored there too. For a folder that the user named
+    /// it is only the model's own path, because the folder may contain unrelated files.
     /// </summary>
     private static IEnumerable<(string, IEnumerable<string>)> ListUnreadable(
         IEnumerable<DiscoveredModelRow> rows) =>

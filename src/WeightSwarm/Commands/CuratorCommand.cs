@@ -21,7 +21,7 @@ internal static class CuratorCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var list = new Command("list", "List the curators and how much each has added");
+        var list = new Command("list", "List who may add models and how much each has added");
         commandLine.Bind(list, _ => new ListCuratorsOptions(), ListAsync);
         return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
@@ -50,7 +50,7 @@ internal static class CuratorCommand
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };
-        var command = new Command("add", "Add a curator or change a curator's limits (requires the founder's key)")
+        var command = new Command("add", "Let a node add models, or change its limits (requires the founder's key)")
         {
             node, scope, budget, term,
         };

@@ -75,7 +75,9 @@ internal static class DonateCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Donates a folder. If the sandboxed service cannot write there, offers to open it first.</summary>
+    /// <summary>
+    /// Donates a folder. If the sandboxed service cannot write there, first offers to grant it access.
+    /// </summary>
     public static Task<DonationsReply> DonateAsync(
         DonateRequest request, bool yes, CliSession session, HostMachine machine) =>
         new FolderAccessGranter(session, machine, yes).WriteAsync(request.Path, async folder =>

@@ -11,7 +11,7 @@ internal static class WhyCommand
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var command = new Command("why", "Explain the copies of a model, part by part") { model };
+        var command = new Command("why", "Show where a model's copies are and which count") { model };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
         return command;
     }

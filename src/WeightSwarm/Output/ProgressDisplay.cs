@@ -36,7 +36,10 @@ internal static class ProgressDisplay
         task.Value = done;
     };
 
-    /// <summary>The only column that wraps. It is never cut short, because it may say why a download waits.</summary>
+    /// <summary>
+    /// The progress bar's column for the current phase. Unlike the others it wraps and is never truncated, because it
+    /// may explain why a download is waiting.
+    /// </summary>
     private sealed class PhaseColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>

@@ -76,7 +76,8 @@ internal static class RemoteAccessReport
                 + $"{SettingTable.DashboardUrl.Variable}.");
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
-                $"No address of {reply.Listen} is known to work from where you are. If you use a reverse proxy, set "
+                $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. "
+                + "If you use a reverse proxy, set "
                 + $"{SettingTable.DashboardUrl.Name} to its address.");
     }
 
@@ -99,7 +100,7 @@ internal static class RemoteAccessReport
                 + $"`-e {SettingTable.LanPort.Variable}=6893 -p 6893:6893`.");
         else if (session.Terminal.OutIsTerminal)
             session.PrintHint(
-                "The port must be published under the same number. On another machine, use the name of the "
-                + "container's host.");
+                "Publish the container's port under the same number on its host. On another machine, use the "
+                + "host's name.");
     }
 }

@@ -67,8 +67,8 @@ internal static class StatusSummaryPrinter
     }
 
     /// <summary>
-    /// Returns a donated folder's usable space: the lesser of its unused quota and the volume's free space beyond the
-    /// amount that must stay free.
+    /// Returns how many more bytes a donated folder can take. Both its quota and its volume's free space limit this;
+    /// space reserved for the owner does not count as free.
     /// </summary>
     private static ulong GetFreeBytes(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),

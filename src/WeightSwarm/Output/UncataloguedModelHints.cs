@@ -19,7 +19,7 @@ internal static class UncataloguedModelHints
         if (states.Count == 0) return;
         text.Line();
         foreach (var state in states) text.Line(state);
-        text.Line("Yours may be the last copy of such a model.");
+        text.Line("If a model is not in the catalogue, yours may be the last copy.");
         if (models.Any(model => model.State == "withdrawn"))
             text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
     }

@@ -25,7 +25,7 @@ internal sealed class FatOrNtfsVolume
     /// <summary>The file system type, as mount(8) names it.</summary>
     public required string Type { get; init; }
 
-    /// <summary>Whether the service's user can write to it as it is mounted now.</summary>
+    /// <summary>Whether the service's user can write to the volume as it is mounted now.</summary>
     public required bool IsWritable { get; init; }
 
     private string Device { get; init; } = "";
@@ -122,7 +122,10 @@ internal sealed class FatOrNtfsVolume
                 "repeat this command");
     }
 
-    /// <summary>Returns the mode of the volume's files. FUSE does not list its masks, so a file is examined.</summary>
+    /// <summary>
+    /// Returns the Unix permissions of the volume's files. FUSE mounts do not list their <c>fmask</c> option, so there
+    /// the permissions are read from a file.
+    /// </summary>
     private int FindFileMode() =>
         Options.FirstOrDefault(option => option.StartsWith("fmask=", StringComparison.Ordinal)) is { } mask
             ? ~Convert.ToInt32(mask.Split('=')[1], 8) & AllRights

@@ -8,7 +8,7 @@ internal sealed record SetupOptions
 
     public string? Invite { get; init; }
 
-    /// <summary>Further addresses of members, as HOST or HOST:PORT.</summary>
+    /// <summary>Addresses of network members to try besides those in the invite, as HOST or HOST:PORT.</summary>
     public IReadOnlyList<string> At { get; init; } = [];
 
     /// <summary>The name of the network to create.</summary>
@@ -16,7 +16,9 @@ internal sealed record SetupOptions
 
     public bool Private { get; init; }
 
-    /// <summary>A size as for <c>donate</c>, or <see cref="None"/>.</summary>
+    /// <summary>
+    /// The amount of space to donate, written as for the <c>donate</c> command, or <see cref="None"/>.
+    /// </summary>
     public string? Donate { get; init; }
 
     /// <summary>Absolute path of the folder to donate in.</summary>

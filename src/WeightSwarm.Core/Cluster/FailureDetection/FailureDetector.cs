@@ -7,9 +7,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Monitors the nodes assigned to this node (its subjects) and publishes an observation whenever one falls silent or
-/// returns. A node that has just started, is degraded or hears from no peer reports nobody as down, because the fault
-/// is probably its own. A new subject gets a full timeout, since it has yet to connect.
+/// Monitors the nodes assigned to this node, and publishes a report whenever one stops responding or returns. It
+/// reports no node as down while this node has just started, is itself slow or hears from no peer, because the fault is
+/// then probably local. A newly assigned node gets a full timeout in which to connect.
 /// </summary>
 internal sealed class FailureDetector(
     NodeId self, LivenessState liveness, PeerSilenceTimeout timeout, MemberTable members)
@@ -50,7 +50,10 @@ internal sealed class FailureDetector(
     /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
     public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
 
-    /// <summary>Restores an up or down report from before a restart, so that it is renewed or withdrawn.</summary>
+    /// <summary>
+    /// Restores this node's report, from before a restart, that another node is up or down. The report can then be
+    /// renewed or withdrawn.
+    /// </summary>
     public void Restore(NodeId subject, bool down) =>
         (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
 
@@ -86,8 +89,8 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Counts the monitored nodes and those that respond. New, untrusted nodes are excluded, or many silent ones could
-    /// convince this node that it is cut off.
+    /// Counts the monitored nodes, and how many of them respond. New, untrusted nodes are excluded: otherwise many
+    /// unresponsive ones could make this node conclude that its own connection is down.
     /// </summary>
     public (int Reached, int Watched) CountResponding(Instant now, TimingProfile timings)
     {
@@ -113,8 +116,8 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Returns when the next up or down report is due. Frames received since the last tick postpone it. It is due now
-    /// if a monitored node has fallen silent.
+    /// Recomputes when this node must next report a monitored node as up or down, in monotonic time. Frames received
+    /// since the last tick postpone that time. Returns the current time if a monitored node has stopped responding.
     /// </summary>
     public long RefreshDueMs(TimingProfile timings, Instant now)
     {
@@ -124,7 +127,8 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Returns the monotonic time at which the next up or down report is due if no frames arrive. Call after a tick.
+    /// Returns the monotonic time at which this node must next report a monitored node as up or down, assuming that no
+    /// more frames arrive. Call after a tick.
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, Instant now) => _dueMs = FindDueMs(timings, now);
 
@@ -152,7 +156,10 @@ internal sealed class FailureDetector(
     private bool IsSilent(MonitoredNode watched, TimingProfile timings, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
-    /// <summary>Whether a node reported down has sent nothing since, even if the timeout has grown.</summary>
+    /// <summary>
+    /// Whether a node was reported as down and has sent nothing since. Ignores the silence timeout, so that a longer
+    /// timeout does not make the node appear to be back.
+    /// </summary>
     private bool IsStillSilent(NodeId subject, MonitoredNode watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
 

@@ -34,7 +34,10 @@ internal sealed class PeerMonitoringAssignments(NodeId self)
         foreach (var node in nodes) Consider(node);
     }
 
-    /// <summary>Updates the assignments for a new or newly addressable node; false if a rebuild is needed.</summary>
+    /// <summary>
+    /// Updates which nodes this node monitors, after a node joins or gains a dialable address. Returns false if the
+    /// assignments must be recomputed from scratch instead.
+    /// </summary>
     public bool TryApply(MemberArrival arrival)
     {
         if (arrival.Node == self && arrival.GainedAddress) return false;

@@ -1,10 +1,12 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Makes JSON written by Python readable, which may have NaN, Infinity and -Infinity as numbers.</summary>
+/// <summary>
+/// Makes JSON written by Python parsable, by replacing its non-standard numbers NaN, Infinity and -Infinity.
+/// </summary>
 public static class NonFiniteNumberFilter
 {
     /// <summary>
-    /// Returns the JSON with each such number replaced by zero and padded with spaces, so that offsets stay the same.
+    /// Returns the JSON with each NaN or Infinity replaced by zero, padded with spaces so that offsets stay the same.
     /// </summary>
     public static ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> json)
     {

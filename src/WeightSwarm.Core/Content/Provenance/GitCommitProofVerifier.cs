@@ -16,7 +16,9 @@ public sealed record CommitFileMatch(ManifestFile File, string Id, bool IsPointe
 /// </summary>
 public sealed record VerifiedCommit(string Id, GitCommit Commit, ImmutableArray<CommitFileMatch> Files);
 
-/// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
+/// <summary>
+/// Verifies that a model's files belong to a Git commit, by recomputing the hashes from the commit down to each file.
+/// </summary>
 public static class GitCommitProofVerifier
 {
     /// <summary>Returns the commit hash of a revision named COMMIT or COMMIT+SUFFIX; null for any other name.</summary>

@@ -20,7 +20,10 @@ internal sealed class PeerAdmissionControl(
 {
     private const int MaxStreamsPerPeer = 4;
 
-    /// <summary>Connection count at which a new incoming one evicts another. Liveness monitors are exempt.</summary>
+    /// <summary>
+    /// Maximum number of gossip connections. At this limit, accepting a new one closes an existing one. Connections
+    /// used for liveness monitoring are exempt.
+    /// </summary>
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();
@@ -70,7 +73,9 @@ internal sealed class PeerAdmissionControl(
 
     public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
 
-    /// <summary>Selects a peer connection to close to make room; null if all are protected.</summary>
+    /// <summary>
+    /// Selects a peer connection to close so that a new one can be accepted; null if none may be closed.
+    /// </summary>
     public Session? SelectForEviction()
     {
         var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))
@@ -111,7 +116,9 @@ internal sealed class PeerAdmissionControl(
         session.LastDeliveryMs = now.MonotonicMs;
     }
 
-    /// <summary>Whether a peer's score allows it to be a neighbour.</summary>
+    /// <summary>
+    /// Whether a peer's reputation score is high enough for it to be a neighbour in the gossip overlay.
+    /// </summary>
     public bool MayLink(NodeId peer, Instant now) =>
         _scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Unlinked;
 

@@ -16,8 +16,8 @@ internal sealed class CatalogueShardLinkManager(
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
     /// <summary>
-    /// Drops links that no longer serve a catalogue shard and adds missing ones, starting with the shards that have the
-    /// fewest links.
+    /// Updates the gossip links to peers that follow the same catalogue shards as this node. Drops links that no shard
+    /// needs, and adds missing ones, starting with the shards that have the fewest.
     /// </summary>
     /// <returns>Whether links are still missing.</returns>
     public bool Update(Instant now)
@@ -31,7 +31,10 @@ internal sealed class CatalogueShardLinkManager(
         return lacking.Count > 0 && Dial(lacking, now);
     }
 
-    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
+    /// <summary>
+    /// Drops the peer links that were kept for individual catalogue shards. Call when the node goes back to following
+    /// the whole catalogue.
+    /// </summary>
     public void UnlinkAll()
     {
         foreach (var session in sessions.All)

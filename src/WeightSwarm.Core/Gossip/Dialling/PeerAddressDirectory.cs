@@ -40,7 +40,7 @@ internal sealed class PeerAddressDirectory(
 
     public IReadOnlyList<PeerAddress> GetAddresses(NodeId peer) => _byPeer.GetValueOrDefault(peer) ?? [];
 
-    /// <summary>Adds an address from an invite, without expecting a particular node.</summary>
+    /// <summary>Adds a bootstrap address from an invite. Any node that answers at the address is accepted.</summary>
     public void AddInvited(IPEndPoint endPoint, Instant now) => Remember(endPoint, null, true, null, now);
 
     /// <summary>Adds a limited number of unconfirmed peer addresses found through the DHT.</summary>
@@ -104,7 +104,9 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) Forget(address);
     }
 
-    /// <summary>Forgets an address that a host name used to resolve to, if it is a failing bootstrap address.</summary>
+    /// <summary>
+    /// Removes a bootstrap address if dialling it has failed. Call when a host name no longer resolves to it.
+    /// </summary>
     public void ForgetIfFailing(IPEndPoint endPoint)
     {
         if (Find(endPoint) is { Invited: true, Failures: > 0 } address) Forget(address);

@@ -14,7 +14,7 @@ internal sealed class OwnRecordPublisher(
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
     /// <summary>
-    /// Publishes and returns a new record, replacing any with the same kind and subject. Its lease is extended if
+    /// Publishes and returns a new record, replacing any with the same kind and subject. Its lifetime is extended if
     /// necessary, so that it does not expire before the record that it replaces.
     /// </summary>
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)

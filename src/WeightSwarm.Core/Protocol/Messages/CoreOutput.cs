@@ -28,7 +28,9 @@ public abstract record CoreOutput
     /// <summary>Close a stream and send the reason to the peer.</summary>
     public sealed record CloseSessionRequest(SessionId Session, string Reason) : CoreOutput;
 
-    /// <summary>Reject a banned peer's connections early, and block its address too if that is banned.</summary>
+    /// <summary>
+    /// Enforce a ban: reject the peer's connections early. If the ban covers its IP address, block that too.
+    /// </summary>
     public sealed record BanPeerRequest(Messages.PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
@@ -40,7 +42,7 @@ public abstract record CoreOutput
     /// <summary>Save a record for the next run.</summary>
     public sealed record SaveRecordRequest(Record Record) : CoreOutput;
 
-    /// <summary>Delete a saved record whose lease has ended.</summary>
+    /// <summary>Delete a saved record that has expired.</summary>
     public sealed record DeleteRecordRequest(Record Record) : CoreOutput;
 
     /// <summary>Fetch a model slice.</summary>
@@ -94,6 +96,9 @@ public abstract record CoreOutput
     /// </summary>
     public sealed record EvictSliceRequest(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>A request or response for content or a proof, passed on for the I/O layer to handle.</summary>
+    /// <summary>
+    /// Handle a received frame that the protocol state machine does not process itself, such as a request for model
+    /// metadata or the answer to a storage challenge.
+    /// </summary>
     public sealed record ContentFrameReceived(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

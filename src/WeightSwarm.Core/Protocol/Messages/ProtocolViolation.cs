@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Protocol.Messages;
 /// <summary>A protocol violation: something that an honest node never does, or does only rarely.</summary>
 public enum ProtocolViolation
 {
-    /// <summary>An invalid frame, envelope or range.</summary>
+    /// <summary>A gossip frame, a signed record's envelope or a reconciliation range is malformed.</summary>
     Malformed,
     /// <summary>A record with an invalid signature.</summary>
     BadSignature,
@@ -17,7 +17,9 @@ public enum ProtocolViolation
     OverBudget,
     /// <summary>The peer announced a record and did not send it on request.</summary>
     BrokenPromise,
-    /// <summary>Content or a proof that was not requested.</summary>
+    /// <summary>
+    /// The peer sent a response, such as model metadata or a proof of possession, that was not requested.
+    /// </summary>
     Unasked,
     /// <summary>A record dated further in the future than the allowed clock skew.</summary>
     Future,

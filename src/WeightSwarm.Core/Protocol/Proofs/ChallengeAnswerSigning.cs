@@ -18,7 +18,7 @@ internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int 
         Slice = (uint)Slice,
     };
 
-    /// <summary>Decodes the common fields; null if they are out of limits.</summary>
+    /// <summary>Decodes a challenge's nonce, model id and slice number; null if any of them is invalid.</summary>
     public static ChallengeHeader? Read(V1.Challenge message) =>
         Nonce.TryRead(message.Nonce.Span, out var nonce) && Hash256.TryRead(message.Model.Span, out var model) &&
         message.Slice < SliceLayout.MaxSlices
@@ -27,12 +27,16 @@ internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int 
 }
 
 /// <summary>
-/// Signs and authenticates answers to every kind of challenge. The signature covers the kind's domain string, the
-/// network, the challenge's common fields, the answer's state and any kind-specific data.
+/// Signs and verifies the answers to challenges, in which a node proves that it stores data. The signature covers a
+/// string that identifies the kind of challenge, the network id, the challenge's header, the answer's status and any
+/// data specific to that kind.
 /// </summary>
 internal static class ChallengeAnswerSigning
 {
-    /// <summary>Creates an answer without kind-specific data or a signature.</summary>
+    /// <summary>
+    /// Creates the answer to a storage challenge with only its common fields. The caller adds the proof data and the
+    /// signature.
+    /// </summary>
     public static V1.Answer CreateUnsigned(ISigner signer, ChallengeHeader head, V1.AnswerState state) => new()
     {
         Nonce = ByteString.CopyFrom(head.Nonce.ToArray()),
@@ -40,7 +44,10 @@ internal static class ChallengeAnswerSigning
         Author = ByteString.CopyFrom(signer.PublicKey),
     };
 
-    /// <summary>Returns null if the audited node signed this answer for this challenge, else the mismatch.</summary>
+    /// <summary>
+    /// Checks that the audited node signed this answer for this challenge. Returns null if so, otherwise a description
+    /// of the mismatch.
+    /// </summary>
     public static string? FindFault(
         V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
         !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"
@@ -69,7 +76,9 @@ internal static class ChallengeAnswerSigning
         return bytes;
     }
 
-    /// <summary>Returns the concatenated hashes of the blocks, for signing.</summary>
+    /// <summary>
+    /// Hashes the data block of each Merkle proof in an answer, and concatenates the hashes for signing.
+    /// </summary>
     public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs)
     {
         var hashes = new byte[proofs.Count * Hash256.Size];

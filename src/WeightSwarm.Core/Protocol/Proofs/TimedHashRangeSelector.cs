@@ -11,21 +11,24 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// </summary>
 public static class TimedHashRangeSelector
 {
-    /// <summary>Maximum number of spans per challenge.</summary>
+    /// <summary>Maximum number of 4 MiB ranges that a node must hash for one timed challenge.</summary>
     public const int MaxSpans = 16;
 
-    /// <summary>Number of 16 KiB leaves in a span.</summary>
+    /// <summary>Length of each range that a timed challenge hashes, in 16 KiB blocks (Merkle leaves).</summary>
     public const int LeavesPerSpan = 256;
 
     /// <summary>
-    /// Minimum size of a model slice for a timed challenge, in 16 KiB leaves. A smaller slice downloads almost as fast
-    /// as it can be read from disk.
+    /// Minimum size of a model slice, in 16 KiB blocks, for a challenge that times how fast a node hashes it. A node
+    /// that lacks a smaller slice could download it almost as fast as read it from disk.
     /// </summary>
     public const int MinLeaves = 2048;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/spans/1\0"u8;
 
-    /// <summary>Returns the runs of leaves to hash, in order. Each run is within one file. Spans may overlap.</summary>
+    /// <summary>
+    /// Returns the ranges of 16 KiB blocks (Merkle leaves) that the challenged node must hash, in order. Each range is
+    /// within one file, and ranges may overlap.
+    /// </summary>
     public static ImmutableArray<MerkleLeafRange> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
     {
@@ -44,7 +47,7 @@ public static class TimedHashRangeSelector
         return drawn.DrainToImmutable();
     }
 
-    /// <summary>Returns the total size of the runs in bytes.</summary>
+    /// <summary>Returns the total size in bytes of the data in the given ranges of Merkle leaves.</summary>
     public static long CountBytes(SliceMerkleLeafMap layout, ImmutableArray<MerkleLeafRange> runs) => runs.Sum(
         run => (run.Leaves - 1) * PieceLength.LeafBytes
             + layout.GetLeafBytes(new MerkleLeafPosition(run.File, run.FirstLeaf + run.Leaves - 1)));

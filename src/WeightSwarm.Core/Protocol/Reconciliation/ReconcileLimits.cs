@@ -11,7 +11,10 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
-    /// <summary>Highest valid scope (the id of a record subset to reconcile): the last catalogue shard's.</summary>
+    /// <summary>
+    /// The highest valid scope id. A scope is a subset of the records that is reconciled separately; the last catalogue
+    /// shard has the highest id.
+    /// </summary>
     public const int MaxScope = (1 << 10) + 1;
 
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>

@@ -12,7 +12,9 @@ internal enum ReconcileOutcome
     /// <summary>The comparison is complete. A responder still sends its reply, to inform the initiator.</summary>
     Done,
 
-    /// <summary>The initiator used all 16 rounds without finishing; a new session continues the work.</summary>
+    /// <summary>
+    /// The node that started the reconciliation reached the limit of 16 rounds. A new session continues it.
+    /// </summary>
     OutOfRounds,
 
     /// <summary>The message answers a session that is not open on this node, and is ignored.</summary>
@@ -39,7 +41,9 @@ internal sealed record ReconcileStep(
     long ItemsRead,
     string? Reason)
 {
-    /// <summary>Whether no range is left to split, so that the peer will send only records.</summary>
+    /// <summary>
+    /// Whether the comparison of the two record sets is finished, so that the peer has only records left to send.
+    /// </summary>
     internal bool IsLast => Outcome == ReconcileOutcome.Done ||
         Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty);
 

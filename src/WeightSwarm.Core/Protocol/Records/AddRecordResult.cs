@@ -21,9 +21,9 @@ public enum AddRecordResult
     Malformed,
     /// <summary>The issue time or time-based sequence number is ahead by more than the allowed clock skew.</summary>
     Future,
-    /// <summary>The lease has ended.</summary>
+    /// <summary>The record has expired.</summary>
     Expired,
-    /// <summary>The lease exceeds the maximum for its kind.</summary>
+    /// <summary>The record's lifetime exceeds the maximum for its kind of record.</summary>
     TooLongLived,
     /// <summary>
     /// The author may not publish this record: it is not the founder or a curator (a key allowed to add models), or the

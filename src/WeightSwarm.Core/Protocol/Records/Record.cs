@@ -51,8 +51,8 @@ public sealed class Record
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
     /// <summary>
-    /// Whether the record exists only to retract the previous one with its key. It is kept for as long as the allowed
-    /// clock skew.
+    /// Whether the record's only purpose is to cancel an earlier record with the same key. Nodes keep such a record
+    /// for as long as the allowed clock skew.
     /// </summary>
     public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;
 

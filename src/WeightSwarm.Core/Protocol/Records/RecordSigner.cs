@@ -7,16 +7,20 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Issues sequence numbers that increase, even across restarts, unless rewound.</summary>
 public interface ISequenceNumberSource
 {
-    /// <summary>The largest number that may have been used.</summary>
+    /// <summary>The largest record sequence number that may have been used.</summary>
     ulong Last { get; }
 
-    /// <summary>Returns the next number, at least <paramref name="unixMs"/>, after saving it to disk.</summary>
+    /// <summary>
+    /// Returns the next sequence number, at least <paramref name="unixMs"/>, after saving it to disk.
+    /// </summary>
     ulong Next(long unixMs);
 
-    /// <summary>Ensures that the next number is larger than <paramref name="seq"/>.</summary>
+    /// <summary>Ensures that the next sequence number is larger than <paramref name="seq"/>.</summary>
     void JumpAbove(ulong seq);
 
-    /// <summary>Durably lowers <see cref="Last"/> after a wrong clock pushed it beyond what peers accept.</summary>
+    /// <summary>
+    /// Durably lowers the last used sequence number, after a wrong clock made it too high for peers to accept.
+    /// </summary>
     void RewindTo(ulong seq);
 }
 
@@ -27,9 +31,9 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
 
     /// <summary>
-    /// Creates a signed record with the next sequence number, which is normally at least the current time. Unless
-    /// <paramref name="clockTrusted"/>, the clock is ignored: a number taken from a clock set to 2038 would be rejected
-    /// until that year.
+    /// Creates a signed record with the next sequence number, which is normally at least the current Unix time in
+    /// milliseconds. If <paramref name="clockTrusted"/> is false, the number ignores the clock: peers would reject a
+    /// number from a clock wrongly set to 2038 until that year.
     /// </summary>
     public Record Create(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
@@ -39,8 +43,8 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     }
 
     /// <summary>
-    /// Re-signs a record of this key with the next sequence number and the current time, keeping its kind, subject,
-    /// body and lease length. <paramref name="clockTrusted"/> is as for <see cref="Create"/>.
+    /// Signs one of this signer's records again, with the next sequence number and the current time. Its kind, subject,
+    /// body and time to live are kept. <paramref name="clockTrusted"/> is as for <see cref="Create"/>.
     /// </summary>
     public Record Reissue(Record record, Instant now, bool clockTrusted = true)
     {
@@ -62,8 +66,9 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.CatalogueTtlMs);
 
     /// <summary>
-    /// Re-signs this key's network rules or catalogue entry, keeping the record's dates and unknown fields. The new
-    /// lease starts at <paramref name="unixMs"/>, which must come from a clock that peers confirm.
+    /// Extends the lifetime of a network rules record or catalogue entry by signing it again with the same key. The
+    /// dates and unknown fields in its body are kept. The new lifetime starts at <paramref name="unixMs"/>, which must
+    /// come from a clock that peers agree with.
     /// </summary>
     public Record Renew(Record record, long unixMs, long clockSkewMs)
     {

@@ -19,9 +19,12 @@ public enum ReplicaEvidence
     Audited,
     /// <summary>The replica has passed audits, but none within the last two audit periods.</summary>
     Stale,
-    /// <summary>No audit is known.</summary>
+    /// <summary>This node knows of no audit of the replica.</summary>
     None,
-    /// <summary>No audit is known, and all nodes in other failure domains are too new to be auditors.</summary>
+    /// <summary>
+    /// The replica has no known audit, and no node can audit it yet: all nodes outside its failure domain joined too
+    /// recently.
+    /// </summary>
     NoAuditor,
     /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
@@ -59,8 +62,9 @@ public sealed class AuditFreshnessEvaluator(
     public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
     /// <summary>
-    /// Whether a replica has passed no audit for 1.75 audit periods, long enough for all its auditors to have been due.
-    /// False if an auditor's report is at its size limit, because it may then omit a passed audit.
+    /// Whether a replica is overdue for an audit: it has passed none for 1.75 times the audit interval, in which all
+    /// its auditors should have had a turn. Returns false if an auditor's report is at its size limit, because that
+    /// report may omit a passed audit.
     /// </summary>
     internal bool IsOverdue(ReplicaKey copy)
     {
@@ -69,7 +73,10 @@ public sealed class AuditFreshnessEvaluator(
         return passedMs <= oldestMs && !mayBeOmitted;
     }
 
-    /// <summary>Returns, per model, the lowest number of counted and verified replicas among its slices.</summary>
+    /// <summary>
+    /// Returns each model's number of verified replicas, taken from its slice that has the fewest. Only replicas that
+    /// count towards the replica target are included.
+    /// </summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelReplicationSnapshot> models)
     {
         var nodes = new PlannerNodeTable(view, now);
@@ -94,8 +101,9 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>
-    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), the number of auditors
-    /// consulted, and whether a report was full. The search stops at the first pass after <paramref name="oldest"/>.
+    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), and the number of auditors
+    /// consulted. <c>MayBeOmitted</c> means that an auditor's report was at its size limit and may omit a passed audit.
+    /// The search stops once it finds a passed audit later than <paramref name="oldest"/>.
     /// </summary>
     private (long PassedMs, int Auditors, bool MayBeOmitted) FindLastPass(ReplicaKey copy, long oldest)
     {

@@ -6,11 +6,16 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>The effect of one audit challenge on whether a replica counts towards the replica target.</summary>
 public enum AuditVerdict
 {
-    /// <summary>Inconclusive: no answer, an unclear answer, or verdicts are suspended.</summary>
+    /// <summary>
+    /// The audit decided nothing: the answer was missing or unclear, or a failure was ignored during a mass outage.
+    /// </summary>
     Inconclusive,
     /// <summary>The audited node proved that it stores the data.</summary>
     Passed,
-    /// <summary>The replica had failed an audit, and has since proved enough Merkle leaves to count again.</summary>
+    /// <summary>
+    /// The replica had failed an audit, but its node has since returned enough correct data blocks. It counts towards
+    /// the replica target again.
+    /// </summary>
     Cleared,
     /// <summary>
     /// The node denied having the model slice. It is challenged again once its updated list of stored slices has had
@@ -36,11 +41,14 @@ public readonly record struct ConditionsAtAuditEnd(
 /// slice may have announced its removal in a record that has not arrived yet. The replica fails only if the node denies
 /// it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never fail a
 /// replica, and nothing does during a mass outage.</item> <item>A failed replica counts again after
-/// <see cref="ClearingLeaves"/> consecutive correct leaves.</item> </list>
+/// <see cref="ClearingLeaves"/> consecutive correct blocks.</item> </list>
 /// </summary>
 public sealed class AuditTracker
 {
-    /// <summary>Number of consecutive Merkle leaves that a failed replica must prove to be counted again.</summary>
+    /// <summary>
+    /// Number of consecutive data blocks (Merkle leaves) that a node must return correctly after a failed audit, before
+    /// its replica counts again.
+    /// </summary>
     public const int ClearingLeaves = 16;
 
     private readonly SortedDictionary<ReplicaKey, ReplicaAuditHistory> _copies = [];
@@ -89,7 +97,10 @@ public sealed class AuditTracker
         Failed = Failed.Remove(copy);
     }
 
-    /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
+    /// <summary>
+    /// Records the outcome of an audit that requested <paramref name="leaves"/> data blocks (Merkle leaves) of a
+    /// replica, and returns the verdict.
+    /// </summary>
     public AuditVerdict RecordOutcome(
         ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context,
         TimingProfile timings, string fault = "")

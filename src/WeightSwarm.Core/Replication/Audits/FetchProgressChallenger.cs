@@ -10,11 +10,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Checks the progress of nodes that announced they are fetching a model slice, by requesting one Merkle leaf of the
-/// data added since their last proof. A challenge is due after half of the announcement's lifetime, and at most once
-/// per quarter of that lifetime. A correct leaf extends the announcement as much as an unchecked progress report does
-/// on other nodes. A missing answer has no effect. After one wrong answer, or two denials of having the data, this node
-/// ignores the announcement. Results are not gossiped.
+/// Checks that nodes which announced a download of a model slice are making progress. Each challenge requests one block
+/// (Merkle leaf) of the data downloaded since the last correct answer. A challenge is due after half of the
+/// announcement's lifetime, and at most once per quarter of it. A correct answer extends the announcement, by as much
+/// as nodes that do not check would extend it for a progress report. A missing answer has no effect. After one wrong
+/// answer, or two denials of having the data, this node ignores the announcement. Results are not gossiped.
 /// </summary>
 internal sealed class FetchProgressChallenger(
     CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
@@ -42,7 +42,9 @@ internal sealed class FetchProgressChallenger(
     /// <summary>Number of challenges since startup, and how many got the correct Merkle leaf in reply.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>Sets the model slice fetches, announced by other nodes, whose progress must be proven.</summary>
+    /// <summary>
+    /// Sets which of the other nodes' announced downloads this node challenges for proof of progress.
+    /// </summary>
     public void SetClaimsToCheck(ImmutableArray<FetchProgressCheck> checks, Instant now)
     {
         _checks = checks;
@@ -88,8 +90,8 @@ internal sealed class FetchProgressChallenger(
     }
 
     /// <summary>
-    /// Schedules a retry with exponential backoff, starting at one minute. A node may deny having the data once,
-    /// because it may have cancelled its fetch during the challenge.
+    /// Schedules another challenge after a node did not prove its download progress, with exponential backoff from one
+    /// minute. One denial of having the data is tolerated, because the node may have just cancelled its download.
     /// </summary>
     private void OnUnproven(CoreInput.FetchProgressChallengeEnded ended, TimingProfile timings, Instant now)
     {

@@ -9,8 +9,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Runs this node's timed challenges. Each node that stores a model slice challenges every other such node once per
-/// <see cref="TimingProfile.TimedChallengeMs"/>, in an audit window derived from the two nodes and the slice.
+/// Checks that other nodes store their replicas locally, by timing how fast they hash parts of them. Each node that
+/// stores a model slice challenges every other such node once per <see cref="TimingProfile.TimedChallengeMs"/>. The
+/// time is derived from the two nodes and the slice, and falls in a period when audits wake the disks anyway.
 /// Challenges run one at a time and only while both nodes are online; a missed one waits for the next period. A late
 /// answer counts only if an immediate second challenge is late too, because the first may have waited for a disk to
 /// spin up.
@@ -27,7 +28,9 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
 
     public TimedChallengeTracker Tracker { get; } = new();
 
-    /// <summary>Time (monotonic) of the next scan or challenge.</summary>
+    /// <summary>
+    /// The monotonic time at which to send the next challenge, or to look for replicas that are due for one.
+    /// </summary>
     public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
 
     public void Update(SwarmView view, Instant now)
@@ -43,7 +46,10 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         }
     }
 
-    /// <summary>Handles the end of a challenge. Returns whether the hashes differed, which requires an audit.</summary>
+    /// <summary>
+    /// Records the result of a timed challenge. Returns true if the other node's hash differed from this node's, in
+    /// which case its replica must be audited.
+    /// </summary>
     public bool OnChallengeEnded(CoreInput.TimedChallengeEnded ended)
     {
         if (_open is not { } open || (open.Copy, open.Nonce) != (ended.Copy, ended.Nonce)) return false;
@@ -66,7 +72,9 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         return nonce;
     }
 
-    /// <summary>Schedules the challenges that fall due before the next scan.</summary>
+    /// <summary>
+    /// Finds the replicas that are due for a timed challenge before this method next runs, and queues them.
+    /// </summary>
     private void Scan(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
@@ -116,8 +124,9 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>
-    /// Moves a time into the last audit window that opened before it. The first sixth of the window is left out, so
-    /// that audits have usually woken the prover's disk and its answer is not late.
+    /// Moves a challenge's time into the latest audit window that began by then. Audits are grouped into such windows
+    /// so that disks can sleep in between. The first sixth of the window is avoided, so that audits have usually woken
+    /// the challenged node's disk and spin-up does not delay the answer.
     /// </summary>
     private static long MoveIntoWindow(long ms, TimingProfile timings)
     {

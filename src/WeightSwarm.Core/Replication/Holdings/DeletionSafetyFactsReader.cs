@@ -33,9 +33,9 @@ internal sealed class DeletionSafetyFactsReader(SwarmView view, NodeId self, Ins
     }
 
     /// <summary>
-    /// Whether this node's replica is surplus: enough nodes ranked above it in the <see cref="HolderRetentionRanking"/>
-    /// store the slice. Without that ranking, nodes would delete different surplus slices and none would keep a
-    /// complete copy.
+    /// Whether this node's replica of a model slice is surplus. It is if enough of the other nodes that store the slice
+    /// have priority to keep it (see <see cref="HolderRetentionRanking"/>). Without that shared order, each node would
+    /// delete different slices and none would keep the complete model.
     /// </summary>
     public bool IsSurplus(ModelReplicationSnapshot model, DeletionSafetyFacts facts)
     {

@@ -15,17 +15,23 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed record SliceDeletionCandidate(
     SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
 {
-    /// <summary>Replicas that must remain when freeing space for another model; otherwise null.</summary>
+    /// <summary>
+    /// The number of replicas that must remain on other nodes if the slice is deleted to make space for another model.
+    /// Null if it is deleted for any other reason.
+    /// </summary>
     public int? CopiesToLeave { get; init; }
 
-    /// <summary>Whether the owner or a volume needs the space, rather than the network.</summary>
+    /// <summary>
+    /// Whether the slice is deleted for a local reason: the owner or the disk needs the space. False if it is deleted
+    /// as a surplus replica or to make space for another model.
+    /// </summary>
     public bool IsOwnerRequested => Reason is not (SliceDeletionReason.Trim or SliceDeletionReason.MakeRoom);
 }
 
 /// <summary>
 /// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
 /// first. Slices that have been surplus on this node for a week are also selected, unless the model has changed or
-/// disappeared at its download origin.
+/// disappeared at the URL that it came from.
 /// </summary>
 internal sealed class SliceDeletionSelector(
     NodeId self, ReplicationState replication, SpaceRebalancer room, SplitMix64 random)
@@ -34,10 +40,13 @@ internal sealed class SliceDeletionSelector(
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
-    /// <summary>Whether any model slice is selected for deletion, or will be once surplus for long enough.</summary>
+    /// <summary>
+    /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
+    /// or space is being freed for another model.
+    /// </summary>
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || room.IsActive;
 
-    /// <summary>Selects the slices to release in favour of a model with fewer replicas.</summary>
+    /// <summary>Selects the local model slices to delete to make space for a model that has fewer replicas.</summary>
     public SpaceRebalancer Room => room;
 
     /// <summary>All model slices selected for deletion, by model and slice number.</summary>
@@ -152,7 +161,10 @@ internal sealed class SliceDeletionSelector(
             }
     }
 
-    /// <summary>Quick check that enough other nodes store a model for any local slice to be surplus.</summary>
+    /// <summary>
+    /// Whether this node's replicas of a model might be surplus. A quick pre-check: enough other nodes store some of
+    /// the model, it is not pinned, and it is unchanged at the URL that it came from.
+    /// </summary>
     private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
         && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);

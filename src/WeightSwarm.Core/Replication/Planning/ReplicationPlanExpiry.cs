@@ -35,10 +35,10 @@ internal static class ReplicationPlanExpiry
     }
 
     /// <summary>
-    /// Returns the monotonic time of the next planner run, normally a minute away. It is sooner if an urgent fetch's
-    /// delay ends (two seconds for the first node in line to copy a last replica), or a replica stops counting as
-    /// recently seen. So that short delays do not cause many runs, runs are at least half a top-urgency delay step
-    /// apart.
+    /// Returns the monotonic time of the next planner run, normally a minute away. The run is earlier if an urgent
+    /// fetch becomes due (after two seconds, for the first node in line to copy a last replica), or if an offline node
+    /// stops counting as recently seen. To limit the number of runs, they are at least half of <c>U0.StepMs</c> apart.
+    /// That value is the delay between successive nodes' turns at the most urgent fetches.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {

@@ -61,13 +61,15 @@ internal sealed class LeaveNetworkHandler(
     private IEnumerable<string> GetLocalWarnings()
     {
         if (network.IsFounder)
-            yield return "The founder's key stays on this node. Nobody can change that network's rules or curators "
-                + "unless this node joins it again.";
+            yield return "The founder's key stays on this node. Nobody can change that network's rules, or who "
+                + "may add models, unless this node joins it again.";
         var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
-        if (offered.Count > 0) yield return $"This node stops proposing {SentenceFormatter.JoinFirst(offered)}.";
+        if (offered.Count > 0)
+            yield return $"This node stops asking the network to add {SentenceFormatter.JoinFirst(offered)}.";
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
-            yield return $"This node stops downloading {SentenceFormatter.JoinFirst(fetching)}; the same 'add' " +
-                $"resumes it.";
-        if (store.Drain.Get() is not null) yield return "The drain ends, and the remaining data stays on this node.";
+            yield return $"This node stops downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the 'add' " +
+                "command resumes the download.";
+        if (store.Drain.Get() is not null)
+            yield return "This node stops handing its copies over to other nodes, and keeps the remaining data.";
     }
 }

@@ -4,10 +4,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Describes holders that this node cannot reach, for the CLI and the dashboard.</summary>
+/// <summary>
+/// Describes the nodes that store a model but cannot be reached from this one, for the CLI and the dashboard.
+/// </summary>
 public static class UnreachableHolderFormatter
 {
-    /// <summary>Risk level of a model with enough copies, but with a slice whose holders are all unreachable.</summary>
+    /// <summary>
+    /// The risk level shown for a model that has enough copies, but part of which is only on nodes that this node
+    /// cannot reach.
+    /// </summary>
     public const string Risk = "unreachable";
 
     /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
@@ -16,7 +21,7 @@ public static class UnreachableHolderFormatter
     private const string Offline = "offline", CutOff = "cut-off";
     private const int ShownIdLength = 12;
 
-    /// <summary>Formats node ids: "the holders abc, def, ghi and 2 more".</summary>
+    /// <summary>Formats the ids of nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
     public static string FormatHolders(IReadOnlyCollection<string> ids) =>
         $"the holder{(ids.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. ids.Select(Abbreviate)])}";
 
@@ -27,7 +32,9 @@ public static class UnreachableHolderFormatter
             .Select(holder => holder.NodeId).Distinct(),
     ];
 
-    /// <summary>Explains why a model cannot be restored here; null if each part has a reachable holder.</summary>
+    /// <summary>
+    /// Explains why a model cannot be restored here; null if every part is on a node that this one can reach.
+    /// </summary>
     public static string? ExplainUnrestorable(ModelHealth model)
     {
         if (model.SlicesUnreachable == 0) return null;

@@ -53,7 +53,10 @@ internal sealed class SignInThrottle(Clock clock)
         }
     }
 
-    /// <summary>Forgets the attempts of a client that has signed in, and exempts it from the shared limit.</summary>
+    /// <summary>
+    /// Clears a client's password attempts after it signs in. The client also becomes exempt from the rate limit shared
+    /// by all clients that have never signed in.
+    /// </summary>
     public void OnSignedIn(IPAddress client)
     {
         lock (_lock)
@@ -65,7 +68,9 @@ internal sealed class SignInThrottle(Clock clock)
         }
     }
 
-    /// <summary>Ends all waits, so that an owner who has replaced a forgotten password can use the new one.</summary>
+    /// <summary>
+    /// Clears all sign-in delays, so that an owner who has replaced a forgotten password can use the new one.
+    /// </summary>
     public void Reset()
     {
         lock (_lock)

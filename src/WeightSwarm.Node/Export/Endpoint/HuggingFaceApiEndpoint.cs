@@ -97,7 +97,10 @@ internal sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    /// <summary>Whether to try the upstream hub, because the request may involve uncatalogued files.</summary>
+    /// <summary>
+    /// Whether to try forwarding the request to Hugging Face or a mirror, because it may involve files that the
+    /// catalogue lacks.
+    /// </summary>
     private static async Task<bool> NeedsHubAsync(
         HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
         {

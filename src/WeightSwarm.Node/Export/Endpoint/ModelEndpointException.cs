@@ -14,15 +14,17 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     public string Code => code;
 
     /// <summary>
-    /// The commit that provably lacks the requested file; empty for any other error. Clients that are given the commit
-    /// remember permanently that the file does not exist, and do not ask Hugging Face either.
+    /// The Git commit that is proven not to contain the requested file; empty for any other error. A client that
+    /// receives this value caches the file's absence permanently, and no longer requests it even from Hugging Face.
     /// </summary>
     public string AbsentFromCommit { get; private init; } = "";
 
     /// <summary>A message that clients print even if they ignore the error; empty for none.</summary>
     public string Warning { get; private init; } = "";
 
-    /// <summary>Whether the requested item is not in the catalogue, but a hub may have it.</summary>
+    /// <summary>
+    /// Whether the requested model or file is not in the catalogue, but Hugging Face or a mirror may have it.
+    /// </summary>
     public bool IsUncatalogued { get; init; }
 
     /// <summary>Whether the catalogue lacks the whole model or revision.</summary>
@@ -50,8 +52,9 @@ internal sealed class ModelEndpointException(int status, string code, string mes
         };
 
     /// <summary>
-    /// Creates the error for an uncatalogued file that the commit has (<paramref name="isInCommit"/>) or may have. It
-    /// has the code of a missing file, because any other code makes clients fail on optional files.
+    /// Creates the error for a file that this network does not preserve, but that may exist in the model's Git commit.
+    /// <paramref name="isInCommit"/> is true if it is known to exist there. The error code is that of a missing file,
+    /// because any other code makes clients fail on optional files.
     /// </summary>
     public static ModelEndpointException FileNotPreserved(CataloguedRevision revision, string path, bool isInCommit)
     {

@@ -86,8 +86,8 @@ internal sealed class ServedModelLibrary(
     }
 
     /// <summary>
-    /// Returns a catalogued model's files in manifest order, asking <paramref name="holders"/> for its commit proof if
-    /// necessary.
+    /// Returns a catalogued model's files in manifest order. If this node lacks the proof that the files match their
+    /// Git commit, it requests that from <paramref name="holders"/>.
     /// </summary>
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>

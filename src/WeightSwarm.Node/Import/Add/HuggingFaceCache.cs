@@ -98,8 +98,9 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Throws if the cache has an unfinished download that may belong to the snapshot, which is the only sign that the
-    /// snapshot lacks a file. Files from later downloads are ignored. Any path other than a snapshot folder passes.
+    /// Throws if a snapshot (one commit's files) in a Hugging Face cache may lack a file. The only sign of that is an
+    /// unfinished download that may belong to the snapshot; files from later downloads are ignored. Does nothing if the
+    /// path is not a snapshot folder.
     /// </summary>
     public static void CheckComplete(string path)
     {

@@ -9,7 +9,9 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelLocation(string Path, string Name, string Commit)
 {
-    /// <summary>Whether this commit was picked from a Hugging Face cache because its revision was requested.</summary>
+    /// <summary>
+    /// Whether the commit was selected from those in a Hugging Face cache, because the path did not name one.
+    /// </summary>
     public bool IsChosen { get; init; }
 
     /// <summary>

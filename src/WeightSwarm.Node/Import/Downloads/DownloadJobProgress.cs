@@ -20,8 +20,8 @@ internal sealed class DownloadJobProgress
     }
 
     /// <summary>
-    /// Adds to the count of completed bytes; the amount is negative if work has to be repeated. Bytes that were just
-    /// received (<paramref name="isFetched"/>) clear the wait reason.
+    /// Adds to the job's completed bytes; the amount is negative if work has to be repeated. If the bytes were just
+    /// downloaded (<paramref name="isFetched"/>), the job is no longer shown as waiting.
     /// </summary>
     public void Add(long bytes, bool isFetched)
     {
@@ -39,7 +39,7 @@ internal sealed class DownloadJobProgress
         lock (_lock) _current = _current with { WaitReason = reason };
     }
 
-    /// <summary>Sets the wait reason and the local time of the next attempt.</summary>
+    /// <summary>Marks the job as waiting, with the reason and the local time of its next attempt.</summary>
     public void SetWaiting(string reason, DateTimeOffset retryAt) =>
         SetWaiting(string.Create(CultureInfo.InvariantCulture, $"{reason}; retrying at {retryAt:HH:mm:ss}"));
 }

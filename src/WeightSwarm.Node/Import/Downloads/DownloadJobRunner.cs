@@ -114,7 +114,7 @@ internal sealed class DownloadJobRunner(
         if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
         throw new ControlException(
             CommandExitCode.Refused, DonationReturnedCode,
-            $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
+            $"the donated folder that {job.Stored.Model} was downloading to was taken back: add the model again " +
             "to download it elsewhere");
     }
 
@@ -176,7 +176,7 @@ internal sealed class DownloadJobRunner(
         {
             var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
                 CommandExitCode.Failure, "donation-gone",
-                $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
+                $"the donated folder that held {job.Stored.Model} was taken back: add the model again to download it " +
                 "to another one");
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
@@ -229,7 +229,7 @@ internal sealed class DownloadJobRunner(
             if (ledger.TryReserve(job.Stored.Donation, bytes) is { } reservation) return reservation;
             var hasCache = ledger.Cache.GetBytes(job.Stored.Donation) > 0;
             job.Progress.SetWaiting(
-                $"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space"
+                $"the donated folder does not currently have {ByteSize.Format((ulong)bytes)} of free space"
                 + (hasCache ? "; cached parts will be evicted once other nodes prove that they store them" : ""));
             if (hasCache) ledger.Cache.Request(job.Stored.Donation, bytes);
             await (hasCache ? Task.Delay(_evictionInterval, clock.Time, cancellation) : DelayAsync(cancellation));

@@ -5,8 +5,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches a model's metadata from Hugging Face or a mirror and starts the download. The lookup normally runs inline.
-/// If it is rate-limited, which lasts minutes, it becomes a background job whose number the download later reuses.
+/// Fetches a model's metadata from Hugging Face or a mirror and starts the download. The lookup normally runs as part
+/// of the command. If the server rate-limits it, which lasts minutes, it becomes a background job. The download then
+/// keeps that job's number.
 /// </summary>
 internal sealed class HubLookupRunner(
     DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadStorageSelector donations,
@@ -108,7 +109,10 @@ internal sealed class HubLookupRunner(
             wanted, access, isPreview, (job, ended) => RunLookupAsync(job, request, wait, ended), cancellation);
     }
 
-    /// <summary>Removes the earlier metadata jobs of a repeated <c>add</c>, which may name another mirror.</summary>
+    /// <summary>
+    /// Cancels and removes the metadata lookup jobs of earlier <c>add</c> commands for the same model. The new command
+    /// replaces them, because it may name another mirror.
+    /// </summary>
     private async Task RemoveLookupsAsync(HuggingFaceAddRequest request, DownloadJob? keep)
     {
         var earlier = jobs.List().Where(job => !job.IsPreview && (keep is null || job.Number < keep.Number));
@@ -161,8 +165,10 @@ internal sealed class HubLookupRunner(
         }
     }
 
-    /// <summary>Thrown when an inline metadata lookup is rate-limited and must become a background job.</summary>
-    private sealed class HubRateLimitException(TimeSpan wait) : Exception("the hub's rate limit is reached")
+    /// <summary>
+    /// Thrown when Hugging Face rate-limits a metadata lookup, so that the lookup moves to a background job.
+    /// </summary>
+    private sealed class HubRateLimitException(TimeSpan wait) : Exception("the server's rate limit is reached")
     {
         public TimeSpan Wait => wait;
     }

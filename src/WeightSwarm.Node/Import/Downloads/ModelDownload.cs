@@ -10,9 +10,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Downloads the files of a model's commit from a hub, several byte ranges in parallel, or each file in one piece if
-/// the hub ignores ranges. Verifies each file as soon as it is complete, and resumes an interrupted download from the
-/// log and <see cref="DownloadJob.PartialRanges"/>.
+/// Downloads the files of a model's commit from Hugging Face or a mirror. Fetches several byte ranges in parallel, or
+/// whole files if the server ignores ranges. Verifies each file as soon as it is complete. An interrupted download
+/// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
     HuggingFaceModel model, ModelDownloadFolder folder, HubRangeFetcher source, DownloadedRangeLog log,

@@ -13,7 +13,9 @@ internal sealed class TorrentDownloader(
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
         _timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Resolves a magnet link or .torrent to a plan, without downloading its files.</summary>
+    /// <summary>
+    /// Reads a magnet link or .torrent and determines what adding it would download, without fetching the files.
+    /// </summary>
     /// <exception cref="ControlException">The torrent is invalid, or no peer sent its metadata.</exception>
     internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {

@@ -20,7 +20,9 @@ internal sealed partial class ConfiguredInviteJoiner(
     private readonly InviteEnvironmentVariables _variables = new(settings.Input.Environment);
     private volatile UnusedInvite? _unused;
 
-    /// <summary>Why the invite was not used, and its network if it could be read.</summary>
+    /// <summary>
+    /// An invite that was configured but not used: the reason, and the invite's network if it could be parsed.
+    /// </summary>
     private sealed record UnusedInvite(Diagnostic Problem, NetworkId? Network);
 
     private NetworkId? Current => store.Membership.Get()?.Network;

@@ -18,7 +18,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
     {
         if (store.Drain.Get() is { } order)
             yield return new Diagnostic(
-                DiagnosticKinds.Draining, "", "This node is draining and takes no new copies",
+                DiagnosticKinds.Draining, "", "This node is handing its copies over to others and takes no new ones",
                 "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")
             {
                 SinceMs = order.SinceMs,

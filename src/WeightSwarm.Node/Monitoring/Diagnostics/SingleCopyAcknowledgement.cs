@@ -14,8 +14,8 @@ internal sealed class SingleCopyAcknowledgement(
     NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
-    /// Creates the informational diagnostic that replaces the single-copy warnings. It includes port forwarding advice,
-    /// because this node cannot detect that an invited node has failed to connect.
+    /// Creates the note that replaces the single-copy warnings once the owner has acknowledged them. It includes port
+    /// forwarding advice, in case an invited node is failing to connect, which this node cannot detect.
     /// </summary>
     public static Diagnostic CreateNote(string portAdvice) => new(
         DiagnosticKinds.SingleCopy, "",
@@ -46,8 +46,8 @@ internal sealed class SingleCopyAcknowledgement(
     public void Withdraw() => store.SingleCopy.Save(null);
 
     /// <summary>
-    /// Returns whether the acknowledgement is in force. It ends permanently when another node joins, so that it cannot
-    /// hide the later loss of that node's copies.
+    /// Whether the owner's acceptance of having only one copy of each model still applies. It ends permanently when
+    /// another node joins, so that it cannot hide the later loss of that node's copies.
     /// </summary>
     public bool AppliesTo(SwarmView view)
     {

@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// Reports models that cannot be restored or copied because nodes cannot connect. An unreachable holder that prevents
-/// neither is not a problem.
+/// Reports models that cannot be restored or copied because nodes cannot connect to each other. An unreachable node is
+/// not reported if its models can still be restored and copied.
 /// </summary>
 internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, PortForwardingAdvice ports, Clock clock)
     : IDiagnosticSource
@@ -17,7 +17,10 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
         await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach
         && Check(reach, reach.View.Watched, clock.Now, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
-    /// <summary>Reports models blocked by unreachable holders; null if none, or if this node has no peers.</summary>
+    /// <summary>
+    /// Reports models that cannot be restored or copied because the nodes that store them are unreachable. Returns null
+    /// if there are no such models, or if this node has no peers.
+    /// </summary>
     internal static Diagnostic? Check(
         HolderReachability reach, IEnumerable<ModelReplicationSnapshot> models, Instant now, string portAdvice)
     {

@@ -5,13 +5,16 @@ using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Describes the state of a model at its download origin.</summary>
+/// <summary>Describes whether a model is still available, unchanged, at the URL that it came from.</summary>
 internal static class UpstreamStatusMessages
 {
     public static string GetHost(ModelReplicationSnapshot model, Policy policy) =>
         UpstreamLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
 
-    /// <summary>Returns a phrase to follow the model's name. The model's origin must have been checked.</summary>
+    /// <summary>
+    /// Describes a model's status at the URL that it came from, such as "is gone from HOST". That URL must have been
+    /// checked already.
+    /// </summary>
     public static string Format(ModelReplicationSnapshot model, Policy policy)
     {
         var (finding, host) = (model.Origin.Verdict!, GetHost(model, policy));

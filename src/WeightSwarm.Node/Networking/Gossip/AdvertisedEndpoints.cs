@@ -42,7 +42,10 @@ internal sealed class AdvertisedEndpoints(
         options.AnnouncedGossipPort ?? reach.Current.ExternalPort ?? LocalPorts.Gossip,
         options.AnnouncedTorrentPort ?? reach.Current.ExternalTorrentPort ?? LocalPorts.Torrent);
 
-    /// <summary>One endpoint per address family. 0.0.0.0 and :: stand for the address that peers see.</summary>
+    /// <summary>
+    /// The endpoints that this node advertises, one per address family. 0.0.0.0 and :: stand for whichever address
+    /// peers see its connections come from.
+    /// </summary>
     public ImmutableArray<OwnEndpoint> Current
     {
         get
@@ -111,8 +114,9 @@ internal sealed class AdvertisedEndpoints(
         options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
 
     /// <summary>
-    /// Pairs an address with its external ports. IPv6 has no NAT, so an IPv6 address gets the listen ports; configured
-    /// ports override those only if it is the node's only address or that of <c>--announce-host</c>.
+    /// Adds the ports that peers must dial to one of this node's addresses. An IPv4 address gets the external ports. An
+    /// IPv6 address has no NAT, so it normally gets the listen ports. Configured ports override those if it is the
+    /// node's only address, or the address of <c>--announce-host</c>.
     /// </summary>
     private OwnEndpoint WithOutsidePorts(IPAddress address, bool isOnly)
     {

@@ -8,7 +8,9 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo)
 {
-    /// <summary>Returns a copy that saves memory by leaving the piece hashes in the store, for long-term use.</summary>
+    /// <summary>
+    /// Returns a copy of this metadata for long-term use. To save memory, its torrent piece hashes stay on disk.
+    /// </summary>
     public ValidatedModelMetadata Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
 }
@@ -35,8 +37,8 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
     /// <summary>
-    /// Like <see cref="Read"/>, for a .torrent that this node already uses. It is much faster, and leaves the piece
-    /// hashes in the store.
+    /// Reads the manifest and .torrent of a model that this node already uses. Much faster than <see cref="Read"/>, and
+    /// does not keep the piece hashes in memory.
     /// </summary>
     internal static (ValidatedModelMetadata? Content, string Problem) ReadKnown(
         ContentAddressedStore store, Entry entry) =>

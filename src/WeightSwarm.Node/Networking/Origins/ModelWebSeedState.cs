@@ -4,7 +4,9 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>The state of one model at its download origin: file URLs and circuit breaker. Thread-safe.</summary>
+/// <summary>
+/// The state of HTTP downloads of one model from its original server: file URLs and circuit breaker. Thread-safe.
+/// </summary>
 internal sealed class ModelWebSeedState(
     ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
 {
@@ -27,7 +29,10 @@ internal sealed class ModelWebSeedState(
         return (known.Path, known.Bytes);
     });
 
-    /// <summary>The circuit breaker for this model alone; the server that hosts it has its own.</summary>
+    /// <summary>
+    /// The circuit breaker that suspends HTTP downloads of this model after failures. A separate one covers the whole
+    /// server.
+    /// </summary>
     public WebSeedCircuitBreaker Health { get; } = new();
 
     public MetainfoFileEntry GetFile(int file) => content.Metainfo.Files[file];
@@ -55,8 +60,8 @@ internal sealed class ModelWebSeedState(
     }
 
     /// <summary>
-    /// Saves a piece verifier for the request that continues at its offset, since the torrent engine requests runs of
-    /// blocks rather than whole pieces.
+    /// Keeps the hash state of a partly downloaded piece, so that the request for the following bytes can continue it.
+    /// This is needed because the torrent engine's requests can end within a piece.
     /// </summary>
     public void ReturnVerifier(int file, StreamingPieceVerifier verifier)
     {

@@ -2,7 +2,9 @@ using WeightSwarm.Node.Networking.Torrents;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Pauses work from when the monthly traffic cap is reached until next month or a higher cap.</summary>
+/// <summary>
+/// Pauses work once the monthly traffic cap is reached. Work resumes next month, or when the cap is raised.
+/// </summary>
 internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
 {
     public const string Name = "monthly-cap";

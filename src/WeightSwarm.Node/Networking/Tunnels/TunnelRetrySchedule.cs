@@ -1,8 +1,9 @@
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Decides when a download gets more tunnels: only while no data arrives, so that a relay is never used beside a direct
-/// source that works. Attempts that complete no piece are retried with backoff. Times are monotonic milliseconds.
+/// Decides when a download opens more tunnels to peers, possibly through relays. It does so only while no data arrives,
+/// so that no relay is used while a direct source works. Attempts that complete no piece are retried with backoff.
+/// Times are monotonic milliseconds.
 /// </summary>
 internal sealed class TunnelRetrySchedule
 {
@@ -30,9 +31,14 @@ internal sealed class TunnelRetrySchedule
         (_received, _done, UpdatedMs) = (received, done, nowMs);
     }
 
-    /// <summary>Whether to open a tunnel: no data for <paramref name="graceMs"/>, and any backoff has ended.</summary>
+    /// <summary>
+    /// Whether the download should now try a tunnel to a peer. True if no data has arrived for
+    /// <paramref name="graceMs"/> and the backoff from the last attempt has ended.
+    /// </summary>
     public bool IsDue(long graceMs) => UpdatedMs - _quietSinceMs >= graceMs && UpdatedMs >= _retryAtMs;
 
-    /// <summary>Records that tunnels were opened.</summary>
+    /// <summary>
+    /// Records that tunnels to peers were opened for the download, and starts the backoff before the next try.
+    /// </summary>
     public void OnOpened() => _retryAtMs = UpdatedMs + Backoff.Compute(MinRetryMs, _attempts++ / 3, MaxRetryMs);
 }

@@ -13,7 +13,9 @@ internal static class UtpConnectionRejecter
     // The packet type is in the high four bits, and the version in the low four.
     private const byte Syn = 0x41, Reset = 0x31;
 
-    /// <summary>Refuses attempts at a UDP address until cancelled. Does nothing if the address is in use.</summary>
+    /// <summary>
+    /// Rejects uTP connection attempts at a UDP address until cancelled. Does nothing if the address is in use.
+    /// </summary>
     public static async Task RunAsync(IPEndPoint address, CancellationToken cancellation)
     {
         try

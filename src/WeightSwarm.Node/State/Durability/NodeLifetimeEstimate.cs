@@ -11,16 +11,19 @@ internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double 
 }
 
 /// <summary>
-/// Estimates the mean of an exponential node lifetime: observed node-days divided by departures (maximum likelihood
-/// under censoring), with a prior of one departure in 180 days. The prior alone is used until the observations carry as
-/// much weight.
+/// Estimates how long a node stays in the network on average: observed node-days divided by departures. This is the
+/// maximum-likelihood estimate for censored exponential lifetimes. A prior of one departure in 180 days is added, and
+/// is used alone until the observations carry as much weight.
 /// </summary>
 /// <param name="Days">Mean lifetime in days.</param>
 /// <param name="IsMeasured">Whether the observations carry at least as much weight as the prior.</param>
 /// <param name="Record">The observations.</param>
 internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLifetimeObservations Record)
 {
-    /// <summary>The node lifetime assumed without data, in days; also this prior's weight in node-days.</summary>
+    /// <summary>
+    /// The mean time in days that a node is assumed to stay in the network until that is measured. In the estimate, the
+    /// assumption weighs as much as this many observed node-days.
+    /// </summary>
     public const double AssumedDays = 180;
 
     /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>

@@ -67,7 +67,9 @@ public static class SettingTable
         Flag = "--local-origins",
     };
 
-    /// <summary>Whether this node checks that its models are still available from their download origins.</summary>
+    /// <summary>
+    /// Whether this node checks that its models are still available from the URLs that they came from.
+    /// </summary>
     public static Setting WatchOrigins { get; } = new(
         "network.watch-origins", SettingValueType.Boolean, "true",
         "Check once a week whether the models on this node are still available from their origins")
@@ -279,7 +281,7 @@ public static class SettingTable
         Example = "https://huggingface.co",
     };
 
-    /// <summary>The only hub from which the dashboard adds models.</summary>
+    /// <summary>The Hugging Face server or mirror from which the dashboard adds models. It can use no other.</summary>
     public static Setting DashboardHub { get; } = new(
         "dashboard.hub", SettingValueType.ServerUrl, "https://huggingface.co",
         "Hugging Face server or mirror from which the dashboard adds models")

@@ -26,7 +26,10 @@ internal sealed class LocalCatalogueEntryStore
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
     public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
 
-    /// <summary>Durably stores a catalogue entry, unless the existing one has a different model slice size.</summary>
+    /// <summary>
+    /// Durably stores a model's catalogue entry. Does nothing if the stored entry divides the model into different
+    /// slices.
+    /// </summary>
     public void Save(Entry entry)
     {
         lock (_lock)
@@ -48,7 +51,7 @@ internal sealed class LocalCatalogueEntryStore
 
     /// <summary>
     /// Stores a catalogue entry and, if its slice size differs, renumbers the model's slices in the same transaction.
-    /// Only the replica storage code may change the slice size, and only while the model is not loaded.
+    /// Only the replica storage code may change the slice size, and only while it does not have the model open.
     /// </summary>
     internal void Replace(Entry entry)
     {

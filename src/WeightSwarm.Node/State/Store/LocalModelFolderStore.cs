@@ -58,8 +58,9 @@ internal sealed class LocalModelFolderStore
     });
 
     /// <summary>
-    /// Adds a model with no verified data; <paramref name="donation"/> is null for the owner's own files. An existing
-    /// model keeps its verified parts and donated folder, but its file stamps are replaced.
+    /// Records a model's folder, with no data verified yet; <paramref name="donation"/> is null for the owner's own
+    /// files. If the folder is already recorded, it keeps its verified slices and its donation id. The recorded sizes,
+    /// modification times and inodes of its files are replaced.
     /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
         _database.Write(session =>
@@ -113,7 +114,9 @@ internal sealed class LocalModelFolderStore
         return true;
     });
 
-    /// <summary>Atomically flags a model's folders in donated space for deletion and forgets their data.</summary>
+    /// <summary>
+    /// Atomically marks a model's folders in donated space for deletion, and removes the records of their data.
+    /// </summary>
     internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(

@@ -25,11 +25,11 @@ internal sealed class MonthlyTrafficStore
 
     internal MonthlyTrafficStore(Database database) => _database = database;
 
-    /// <summary>Returns the last saved state, or null if there is none.</summary>
+    /// <summary>Returns the saved monthly traffic totals, or null if there are none.</summary>
     public MonthlyTrafficState? Get() => _database.Read(session => ReadMonth(session, Current) is { } current
         ? new MonthlyTrafficState(current, ReadMonth(session, Previous), session.GetMeta(ChangedKey) ?? 0) : null);
 
-    /// <summary>Durably replaces the state.</summary>
+    /// <summary>Durably saves the monthly traffic totals.</summary>
     public void Save(MonthlyTrafficState state) => _database.Write(session =>
     {
         WriteMonth(session, Current, state.Current);
@@ -37,10 +37,10 @@ internal sealed class MonthlyTrafficStore
         return session.SetMeta(ChangedKey, state.ChangedMs);
     });
 
-    /// <summary>Returns the cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
+    /// <summary>Returns the monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
     public long? GetCap() => _database.Read(session => session.GetMeta(CapKey));
 
-    /// <summary>Durably replaces the cap; null removes it.</summary>
+    /// <summary>Durably replaces the monthly traffic cap; null removes it.</summary>
     public void SaveCap(long? bytes) => _database.Write(session => session.SetMeta(CapKey, bytes));
 
     private static MonthTraffic? ReadMonth(SqlSession session, string prefix) =>

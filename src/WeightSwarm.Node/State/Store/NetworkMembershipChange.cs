@@ -4,7 +4,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The data stored in one transaction when a node creates, joins or leaves a network. A null network means none.
+/// The data stored in one transaction when a node creates, joins or leaves a network. <c>Network</c> is null if the
+/// node is then in no network.
 /// </summary>
 internal sealed record NetworkMembershipChange(NetworkId? Network)
 {
@@ -13,7 +14,10 @@ internal sealed record NetworkMembershipChange(NetworkId? Network)
     /// <summary>The signed network rules and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
     public IReadOnlyList<PendingCatalogueSubmission> Offers { get; init; } = [];
-    /// <summary>Per-model restrictions on submitting local models to a catalogue. Replaces the stored set.</summary>
+    /// <summary>
+    /// Restrictions on which of this node's models may be offered to a network's catalogue, by model id. They replace
+    /// all stored restrictions.
+    /// </summary>
     public IReadOnlyDictionary<Hash256, CatalogueSubmissionRestriction> Restrictions { get; init; } =
         ImmutableDictionary<Hash256, CatalogueSubmissionRestriction>.Empty;
 }

@@ -19,7 +19,8 @@ internal sealed class PeerReputationStore
     internal PeerReputationStore(Database database) => _database = database;
 
     /// <summary>
-    /// Records the arrival of gossip records by these authors. For a new node, this is the first contact time.
+    /// Records that gossip records written by these nodes have arrived. For a node not seen before, the time is also
+    /// saved as its first contact.
     /// </summary>
     public void RecordContact(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
         "INSERT INTO acquaintance (node, first_ms, last_ms) VALUES ($node, $ms, $ms) " +
@@ -56,7 +57,8 @@ internal sealed class PeerReputationStore
     }
 
     /// <summary>
-    /// Deletes expired rows and loads the reputation state at startup, with the last run's longest-lived neighbours.
+    /// Loads the saved peer addresses, bans and scores at startup, after deleting expired rows.
+    /// <paramref name="anchors"/>, the peers connected for longest in the previous run, are copied into the result.
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {

@@ -10,7 +10,10 @@ internal sealed class SequenceHighWaterMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>Returns the stored number, or 0 without a valid file. Any lower one may have been issued.</summary>
+    /// <summary>
+    /// Returns the sequence number in the file, or 0 if the file is missing or invalid. Any lower number may already
+    /// have been used for a record.
+    /// </summary>
     internal long Read()
     {
         try

@@ -6,6 +6,9 @@ internal enum DonatedFolderLayout
     Sparse,
     /// <summary>One file per slice, on a volume without sparse files.</summary>
     SliceFiles,
-    /// <summary>Full-length files on a volume without sparse files: one slice may allocate an entire file.</summary>
+    /// <summary>
+    /// The files have their full length, but the volume does not support sparse files. Storing one slice of a model may
+    /// therefore allocate disk space for an entire file.
+    /// </summary>
     FullyAllocated,
 }

@@ -13,8 +13,8 @@ internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken ca
 
 /// <summary>
 /// Re-reads all stored data on schedule and reports corruption. Slices that are due are read in one daily run, which
-/// starts with this node's audit round. One piece is read at a time, round-robin across volumes. Routine reads have
-/// idle I/O priority; urgent ones do not, or a busy machine would keep a suspect slice out of service.
+/// starts when other nodes are due to audit this one. One piece is read at a time, round-robin across volumes. Routine
+/// reads have idle I/O priority; urgent ones do not, or a busy machine would keep a suspect slice out of service.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
@@ -72,8 +72,9 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Refreshes the list of slices to scrub, and reports missing and truncated files. Between daily runs, it queries
-    /// the database only after a change, and checks all files only if one in a sample is missing.
+    /// Refreshes the list of model slices to scrub, and reports missing and truncated files. The full check runs once a
+    /// day. In between, the database is queried only after a change, and only a sample of the files is checked unless
+    /// one of them is missing.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, TimingProfile timings)
     {
@@ -96,7 +97,10 @@ internal sealed partial class ScrubLoop(
             runMs, timings);
     }
 
-    /// <summary>Whether a model was loaded since the last check: each load creates a new file layout object.</summary>
+    /// <summary>
+    /// Whether a model's files were opened or reopened since the scrubber last listed them. Each opening creates a new
+    /// file layout object, so the references are compared.
+    /// </summary>
     private bool IsNew(StoredModelSnapshot model) =>
         !ReferenceEquals(_surveyed.GetValueOrDefault(model.Key)?.Files, model.Files);
 
@@ -158,7 +162,10 @@ internal sealed partial class ScrubLoop(
         }
     }
 
-    /// <summary>Lists a model's slices. Suspect ones, and those for which a re-read is pending, are urgent.</summary>
+    /// <summary>
+    /// Lists a model's local slices for scrubbing. A slice is marked urgent if it may be corrupt, or if a re-read was
+    /// requested since it was last read.
+    /// </summary>
     private IEnumerable<SliceToScrub> ListItems(
         StoredModelSnapshot model, Dictionary<(LocalModelKey, int), SliceScrubTime> reads)
     {

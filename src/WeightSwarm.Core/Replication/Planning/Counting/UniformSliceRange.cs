@@ -12,7 +12,10 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <param name="Count">The number of slices, at least 1.</param>
 public readonly record struct UniformSliceRange(int First, int Count)
 {
-    /// <summary>Splits a model into ordered runs; one per slice while any node is fetching the model.</summary>
+    /// <summary>
+    /// Splits a model into ranges of consecutive slices that have the same size and are on the same nodes, in order.
+    /// While any node is fetching the model, each slice is a range of its own.
+    /// </summary>
     public static IEnumerable<UniformSliceRange> Split(ModelReplicationSnapshot model, SwarmView view)
     {
         for (int first = 0, end = 1; first < model.Entry.Slices; first = end++)
@@ -22,7 +25,7 @@ public readonly record struct UniformSliceRange(int First, int Count)
         }
     }
 
-    /// <summary>Whether any slice of this run is in a set.</summary>
+    /// <summary>Whether this range contains any of the given model slices.</summary>
     public bool Overlaps(SliceSet slices)
     {
         for (var slice = First; slice < First + Count; slice++)

@@ -13,8 +13,8 @@ internal enum ExceededLocationLimits : byte
 }
 
 /// <summary>
-/// A country or autonomous system that has as many replicas of a model slice as it should, or will have once its
-/// higher-ranked nodes have fetched the slice.
+/// A country or autonomous system that should get no further replica of a model slice. It has reached its limit, or
+/// will when its nodes that are earlier in line have fetched the slice.
 /// </summary>
 /// <param name="Name">The name, such as "AS3320" or "DE".</param>
 /// <param name="Kind">"AS" or "country".</param>
@@ -81,7 +81,10 @@ internal sealed class LocationReplicaCounts
 
     public void Remove(int node) => Change(node, -1);
 
-    /// <summary>Returns the location limits that one more replica on a node (-1 if unknown) would exceed.</summary>
+    /// <summary>
+    /// Returns which replica limits (per country, per autonomous system) one more replica on a node would exceed.
+    /// <paramref name="node"/> is the node's index, or -1 for an unknown node.
+    /// </summary>
     public ExceededLocationLimits GetCrowding(int node)
     {
         if (node < 0) return ExceededLocationLimits.None;

@@ -8,10 +8,11 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks the nodes that store a model, to decide which complete their copy and which delete surplus slices. With a
-/// replica target of N, up to N "keepers" rank first: nodes in distinct failure domains that have the complete model or
-/// space for the rest, most slices first. Only keepers complete their copy, and only nodes ranked below N others delete
-/// surplus slices. Fetching raises a node's rank and deleting lowers it, so neither undoes the other.
+/// Ranks the nodes that store some of a model, to decide which fetch the rest and which delete surplus slices. With a
+/// replica target of N, up to N nodes ("keepers") rank first, and only they fetch the rest. They must be in distinct
+/// failure domains and have the whole model or space for it; nodes with more slices are preferred. A node deletes
+/// surplus slices only if N others rank above it. Fetching raises a node's rank and deleting lowers it, so neither
+/// undoes the other.
 /// </summary>
 internal sealed class HolderRetentionRanking
 {

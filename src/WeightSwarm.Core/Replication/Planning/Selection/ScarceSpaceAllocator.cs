@@ -6,12 +6,14 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Allocates scarce free space among the model slices that need replicas, assigning each slice to one node. <para>
+/// Allocates scarce free space among the model slices that need replicas, assigning each slice to one node.
+/// <para>
 /// Normally nodes avoid duplicate work by announcing their fetches, but announcements take time to spread. Nearly full
 /// nodes that plan at the same moment would fill up with the same slices, while other slices never got a second
-/// replica. Each node therefore computes the whole allocation: slices with the fewest replicas first, each to the
-/// highest-ranked node that still has space. Free space is read from the published node records, so all nodes get the
-/// same result. </para>
+/// replica. Each node therefore computes the whole allocation: slices with the fewest replicas first, each to the first
+/// node in its placement order that still has space. Free space is read from the published node records, so all nodes
+/// get the same result.
+/// </para>
 /// </summary>
 internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
@@ -21,9 +23,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds the current model slice to the allocation if it needs replicas. This applies even if this node has or is
-    /// fetching the slice, since another node may need to copy it. <paramref name="count"/> includes this node's own
-    /// fetch.
+    /// Includes a model slice in the allocation of free space if it needs more replicas. It is included even if this
+    /// node stores or is fetching it, since another node may need to copy it. <paramref name="count"/> includes this
+    /// node's own fetch.
     /// </summary>
     public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
@@ -33,8 +35,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>
-    /// Ranks this node first for the model slices allocated to it, and behind other nodes for the rest. If others are
-    /// eligible, this node first waits for them to announce their fetches, as it has no space to correct a bad choice.
+    /// Applies the allocation to the order in which nodes fetch missing replicas. This node goes first for the model
+    /// slices allocated to it, and after other nodes for the rest. If other nodes could fetch a slice, this node still
+    /// waits for their announcements first, because it has no space to waste on a duplicate.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {
@@ -78,7 +81,10 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         return own;
     }
 
-    /// <summary>Returns a model slice's repair urgency. Running fetches count as done, to keep it stable.</summary>
+    /// <summary>
+    /// Returns how urgently a model slice needs another replica. Fetches in progress count as replicas, so that the
+    /// result does not change when they finish.
+    /// </summary>
     private static RepairUrgency GetUrgency(SliceReplicaTally count) => count.Urgency == RepairUrgency.U3
         ? RepairUrgency.U3
         : ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);

@@ -53,7 +53,9 @@ internal sealed record CatalogueQuery(string Text = "", string Show = "all", str
         _ => true,
     };
 
-    /// <summary>Sorts in a total order, so that no model is on two pages.</summary>
+    /// <summary>
+    /// Sorts the models as the query requests. Ties are always broken, so that no model appears on two pages.
+    /// </summary>
     public IEnumerable<ModelRow> Order(IEnumerable<ModelRow> rows) => (Sort switch
     {
         "name" => rows.OrderBy(row => row.Model.Name, StringComparer.OrdinalIgnoreCase),

@@ -13,8 +13,9 @@ internal sealed partial class LeftoverPieceScanner(
     Func<IScrubReader> readers, ReplicaWorkQueue queue, Clock clock, ILogger<LeftoverPieceScanner> log)
 {
     /// <summary>
-    /// Starts scanning a model's waiting slices, on one thread per model. Slices requested meanwhile go in the next
-    /// scan. The findings are queued as <see cref="ReplicaWorkQueue.PiecesScanned"/>.
+    /// Starts a background search for pieces already on disk, in the model slices that are about to be fetched. Each
+    /// model has one scan at a time; slices requested meanwhile go in the next. The findings are queued as
+    /// <see cref="ReplicaWorkQueue.PiecesScanned"/>.
     /// </summary>
     public void ScanPending(LocalReplica replica, CancellationToken stopping)
     {

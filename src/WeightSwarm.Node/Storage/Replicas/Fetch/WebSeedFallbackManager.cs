@@ -21,12 +21,15 @@ internal sealed class WebSeedFallbackManager(
     // The catalogue that _usable was derived from; default if it must be derived again.
     private ImmutableArray<ModelReplicationSnapshot> _models;
 
-    /// <summary>Clears the record of download origins reported to the swarm core, after that is replaced.</summary>
+    /// <summary>
+    /// Forgets which models were reported to the planner as downloadable from their original URL, so that they are
+    /// reported again. Call after the protocol state machine has been replaced.
+    /// </summary>
     public void Reset() => (_usable, _models) = ([], default);
 
     /// <summary>
-    /// Tells the planner which models can be fetched from their download origin, so that it does not wait for a peer
-    /// that holds them.
+    /// Tells the planner which models can be fetched from the URL that they came from, so that it does not wait for a
+    /// peer that holds them.
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
@@ -45,7 +48,7 @@ internal sealed class WebSeedFallbackManager(
         inbox.Post(new CoreInput.UsableWebSeedsChanged(usable));
     }
 
-    /// <summary>Adds or removes the download origin as a source for a model that is being fetched.</summary>
+    /// <summary>Adds or removes a model's original URL as a download source while the model is being fetched.</summary>
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;

@@ -6,8 +6,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// One folder of a loaded model: the owner's own files, or the model's folder in a donation. A model may have a folder
-/// in several donations, and each of its slices is stored in one of them.
+/// A folder in which this node stores a model: either the owner's own files, or a subfolder of donated space. A model
+/// may be spread over several donated folders, and each of its slices is stored in one of them.
 /// </summary>
 /// <param name="key">The model and the folder's path.</param>
 /// <param name="donation">The donation's id; null for the owner's own files.</param>
@@ -26,15 +26,20 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
 
     public ModelDiskLayout Files => files;
 
-    /// <summary>The donation's volume when the model was loaded. A different one means a remount.</summary>
+    /// <summary>
+    /// The id of the volume that the donated folder was on when the model's files were opened. If the current id
+    /// differs, the folder has been remounted.
+    /// </summary>
     public ulong Volume { get; init; }
 
-    /// <summary>Whether the folder could be written to when the model was loaded. A change reloads the model.</summary>
+    /// <summary>
+    /// Whether the folder was writable when the model's files were opened. They are reopened if that changes.
+    /// </summary>
     public bool IsWritable { get; init; }
 
     /// <summary>
-    /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
-    /// are not deleted to free space.
+    /// Incomplete model slices whose remaining pieces must not be deleted to free space. The pieces were once part of a
+    /// complete slice, for example before the slice size changed or a repair failed.
     /// </summary>
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
@@ -44,15 +49,18 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// </summary>
     public SliceSet Duplicates { get; set; } = SliceSet.Empty;
 
-    /// <summary>Incomplete slices whose pieces were already copied from here to the slice's assigned folder.</summary>
+    /// <summary>
+    /// Incomplete model slices whose pieces were already copied from this folder to the folder in which the slice is to
+    /// be completed.
+    /// </summary>
     public HashSet<int> Joined { get; } = [];
 
     /// <summary>Deleted slices whose bytes could not be freed. A folder scan must not restore them.</summary>
     public HashSet<int> Unfreed { get; } = [];
 
     /// <summary>
-    /// Slices that this folder does not hold, but whose bytes are still on disk in a file that was hard-linked with
-    /// another model.
+    /// Model slices whose disk space in this folder can now be freed. Their bytes were kept only for another model,
+    /// which shared the file through a hard link that is now gone.
     /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 
