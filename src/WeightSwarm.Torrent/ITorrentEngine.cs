@@ -26,8 +26,8 @@ public interface ITorrentEngine : IAsyncDisposable
     Task RemoveAsync(string key, CancellationToken cancellation);
 
     /// <summary>
-    /// Loads an idle torrent for a peer that is about to connect and gets only one attempt, memory permitting. Ignores
-    /// unknown keys.
+    /// Loads an idle torrent into memory before a peer connects, because that peer gets only one attempt. Does nothing
+    /// if memory is short or the key is unknown.
     /// </summary>
     Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation);
 
@@ -43,8 +43,8 @@ public interface ITorrentEngine : IAsyncDisposable
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 
     /// <summary>
-    /// Makes the dials of the next 30 seconds, for all torrents, try uTP first, which hole punching needs. Matters only
-    /// with <see cref="TorrentEngineOptions.DialsTcp"/>.
+    /// Makes all outgoing peer connections in the next 30 seconds try uTP first, as NAT hole punching requires. Has an
+    /// effect only if <see cref="TorrentEngineOptions.DialsTcp"/> is set.
     /// </summary>
     Task PreferUtpAsync(CancellationToken cancellation);
 
@@ -182,7 +182,9 @@ public sealed record TorrentEngineOptions
     public int MaxOpenFiles { get; init; } = DefaultOpenFiles;
     /// <summary>The most connections to peers and web seeds, over all torrents; at least 2.</summary>
     public int MaxConnections { get; init; } = DefaultConnections;
-    /// <summary>The limits for torrents with a <see cref="TorrentSpec.Stored"/> .torrent file.</summary>
+    /// <summary>
+    /// Memory limits for torrents that are loaded from disk on demand (see <see cref="TorrentSpec.Stored"/>).
+    /// </summary>
     public TorrentMemoryLimits Memory { get; init; } = new();
     /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
@@ -196,13 +198,14 @@ public sealed record TorrentSpec
     /// <summary>The complete .torrent file, already validated by this project's parser.</summary>
     public ReadOnlyMemory<byte> Metainfo { get; init; }
     /// <summary>
-    /// Replaces <see cref="Metainfo"/>, so that the torrent needs memory only while it is in use. No
-    /// <see cref="PieceVerified"/> is raised for its <see cref="VerifiedPieces"/>.
+    /// A .torrent file on disk, given instead of <see cref="Metainfo"/> so that the torrent needs memory only while it
+    /// is in use. If set, no <see cref="PieceVerified"/> is raised for the <see cref="VerifiedPieces"/>.
     /// </summary>
     public OnDiskMetainfo? Stored { get; init; }
     /// <summary>
-    /// Whether a <see cref="Stored"/> torrent that wants no piece is added without reading it or looking at its files.
-    /// The caller has checked that the files with <see cref="VerifiedPieces"/> exist.
+    /// Whether to add the torrent without reading its .torrent or data files. Applies only if <see cref="Stored"/> is
+    /// set and no piece is to be downloaded. The caller must have checked that the files with
+    /// <see cref="VerifiedPieces"/> exist.
     /// </summary>
     public bool StartsIdle { get; init; }
     /// <summary>The absolute path of the folder that contains, or will contain, the torrent's own folder.</summary>
@@ -226,7 +229,9 @@ public sealed record TorrentSpec
     /// empty, the engine checks the folder's contents.
     /// </summary>
     public IReadOnlyList<bool> VerifiedPieces { get; init; } = [];
-    /// <summary>Whether to serve only, never fetching or writing to the folder. For files seeded in place.</summary>
+    /// <summary>
+    /// Whether to upload only, never downloading or writing to the folder. Used for the user's own files.
+    /// </summary>
     public bool ReadOnly { get; init; }
     /// <summary>
     /// Whether to disable the DHT, peer exchange and local discovery, leaving

@@ -86,8 +86,8 @@ internal sealed class CatalogueShardSubscriptionManager(
         replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
 
     /// <summary>
-    /// Finds the catalogue shards (buckets) with too few nodes able to store replicas, once other nodes have had time
-    /// to publish their subscriptions.
+    /// Finds the catalogue shards (buckets) that have too few subscribers able to store replicas. Does nothing just
+    /// after startup, when other nodes' subscriptions may not be known yet.
     /// </summary>
     private void FindUnderservedBuckets(Instant now)
     {

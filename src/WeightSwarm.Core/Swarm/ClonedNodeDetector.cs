@@ -23,8 +23,8 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
     public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
 
     /// <summary>
-    /// Minimum interval between this node's denials of reports that it is down. Without it, two nodes that share a key
-    /// would deny endlessly: they keep breaking each other's connections, so they keep being reported down.
+    /// Minimum interval between this node's messages that refute a report that it is down. Two nodes that share a key
+    /// keep breaking each other's connections and being reported down, so without a limit they would refute endlessly.
     /// </summary>
     public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
 
@@ -55,14 +55,14 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
     }
 
     /// <summary>
-    /// Treats records signed with this node's key and dated up to the given time as its own rather than a clone's,
-    /// since peers may send this node's old records back.
+    /// Declares that this node may have signed records dated up to the given time. When peers send such records back,
+    /// they are not taken as evidence that another node is using this node's key.
     /// </summary>
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
     /// <summary>
-    /// Lowers the limit set by <see cref="AllowUntil"/> once peers agree with this node's clock. Such peers cannot be
-    /// storing a record dated far in the future.
+    /// Called when peers agree with this node's clock. They cannot then be storing old records of this node that are
+    /// dated far in the future, so clone detection stops excusing such records (see <see cref="AllowUntil"/>).
     /// </summary>
     public void OnClockConfirmed(Instant now) =>
         _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);

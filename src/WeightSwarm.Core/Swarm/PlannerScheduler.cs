@@ -41,7 +41,10 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.WantedModelsChanged
         or CoreInput.TimedChallengeEnded or CoreInput.FetchProgressChallengeEnded or CoreInput.UpstreamChecked);
 
-    /// <summary>Requests an early planner pass if a record may add a model or a slice's first source.</summary>
+    /// <summary>
+    /// Runs the replication planner early if a gossip record may announce a new model, or a replica of a model slice
+    /// that had none.
+    /// </summary>
     public void OnRecord(Record record)
     {
         if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;
@@ -50,7 +53,8 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
     }
 
     /// <summary>
-    /// Runs the planner if a pass is due and could give a different plan, and advances pending replica deletions.
+    /// Runs the replication planner if it is due and its result could have changed. Also advances the replica deletions
+    /// in progress.
     /// </summary>
     /// <returns>Whether there is a new plan.</returns>
     public bool Update(Instant now)

@@ -26,13 +26,16 @@ internal sealed class StartupFetchGate(
     public bool IsSearchPending { get; set; }
 
     /// <summary>
-    /// Whether fetches may start. After a wall clock jump, as after system sleep, the peer connections used to
-    /// synchronise may be dead, so fetches wait for the full quiet period.
+    /// Whether a recently started node may start fetching replicas. After a wall clock jump, as after system sleep, its
+    /// peer connections may be dead. It then waits out the whole startup delay, even if it has synchronised.
     /// </summary>
     public bool IsOpen(Instant now) => trust.HasRecovered
         && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && clocks.JumpedMs is null);
 
-    /// <summary>Whether every tick must call <see cref="Update"/>.</summary>
+    /// <summary>
+    /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call
+    /// <see cref="Update"/> on every tick.
+    /// </summary>
     public bool IsWaitingForPeers(Instant now) => !IsReconciled && trust.IsQuiet(now) && gossip.SessionCount > 0;
 
     public void OnRecord(Record record, Instant now)

@@ -81,8 +81,8 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
     }
 
     /// <summary>
-    /// Republishes this node's records, since peers may have rejected them. Future-dated ones are replaced immediately,
-    /// because a peer could otherwise reintroduce older ones in between.
+    /// Republishes this node's records after a clock error, since peers may have rejected them. A record dated in the
+    /// future is removed and replaced in one step, so that a peer cannot fill the gap with an older version.
     /// </summary>
     private void Republish(Instant now)
     {

@@ -22,13 +22,13 @@ internal static class SetNetworkRulesCommand
         }.AcceptOnlyFromAmong("subnet", "node");
         var makeRoom = new Option<string>("--make-room")
         {
-            Description = "Whether full nodes give up copies of well-replicated models for models with fewer copies; " +
-                "at least 3 copies and half of the target remain",
+            Description = "Whether nodes with no free space delete copies of well-replicated models to make room " +
+                "for models with fewer copies; at least 3 copies and half of the target remain",
         }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {
             Description =
-                "Change the number of copies of this model only; the founder or the model's curator may do this",
+                "Change the number of copies of this model only; the founder or whoever added it may do this",
             HelpName = "MODEL",
         };
         var command = new Command(

@@ -19,8 +19,9 @@ internal sealed record RestoreFolderAccess(UnixUser? User, string Folder, bool I
     public bool IsRootOnly { get; private init; }
 
     /// <summary>
-    /// Chooses the account to restore as: under sudo, the invoking user. Plain root writes as the nearest non-root
-    /// owner on the target path, if any, because that user could replace anything below with a symbolic link.
+    /// Chooses the user account that a restore accesses its target folder as. Under sudo, that is the invoking user.
+    /// Root without sudo writes as the owner of the deepest folder on the path that root does not own, if any. Writing
+    /// there as root is unsafe, because that owner could replace anything below with a symbolic link.
     /// </summary>
     public static RestoreFolderAccess Choose(string folder, bool onlyReads, CliSession session)
     {

@@ -5,7 +5,10 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the proof that a model's files match a git commit, as text and JSON.</summary>
 internal static class GitCommitProofReport
 {
-    /// <summary>Writes the "proof" object; null if there is no valid proof.</summary>
+    /// <summary>
+    /// Writes the JSON object "proof", which reports that a model's files match its Git commit; null if that is not
+    /// proven.
+    /// </summary>
     public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof)
     {
         if (proof is null || proof.Problem.Length > 0)

@@ -2,7 +2,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints pending handovers of replicas and the trash, for <c>drain</c> and <c>donations</c>.</summary>
+/// <summary>
+/// Prints the replicas waiting to move to other nodes and the data waiting in the trash, for the <c>drain</c> and
+/// <c>donations</c> commands.
+/// </summary>
 internal static class NodeDrainReport
 {
     public static void WriteFields(

@@ -8,8 +8,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Offers to open a folder to the sandboxed service when a command needs it, and restarts the service so that the
-/// command can carry on.
+/// Offers to give the sandboxed systemd service access to a folder that a command needs, and restarts the service so
+/// that the command can continue.
 /// </summary>
 /// <param name="session">The command's session.</param>
 /// <param name="machine">The machine of the service.</param>
@@ -24,13 +24,19 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     private readonly ServiceInstaller _installer = new(machine, _ => { }, session.Cancellation);
     private readonly ServiceFolderAccess _folders = new(machine, _ => { }, session.Cancellation);
 
-    /// <summary>Whether the daemon is the service, this process may change it, and the user can agree.</summary>
+    /// <summary>
+    /// Whether this command can offer to give the daemon access to a folder. The daemon must be the system service,
+    /// this process must be allowed to reconfigure it, and the user must have passed --yes or be able to confirm.
+    /// </summary>
     public bool CanOffer => CanOpen && (yes || session.CanAsk);
 
     private bool CanOpen => machine is { IsRoot: true, HasSystemd: true } && _installer.IsInstalled
         && session.DaemonFolder == machine.ResolvePath(StateFolder.SystemPath);
 
-    /// <summary>Runs work that writes to a folder, and again after opening the folder if the service cannot.</summary>
+    /// <summary>
+    /// Runs an operation in which the daemon writes to a folder. If the sandboxed service is denied access, offers to
+    /// grant it and retries.
+    /// </summary>
     /// <param name="path">The folder's absolute path; empty for the service's default.</param>
     /// <param name="work">Receives the folder to use, which may be the service's subfolder of the path.</param>
     public async Task<T> WriteAsync<T>(string path, Func<string, Task<T>> work)
@@ -51,8 +57,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     }
 
     /// <summary>
-    /// Runs work that reads an absolute path. If the service cannot, opens the files there that the filter selects, and
-    /// runs it again.
+    /// Runs an operation in which the daemon reads an absolute path. If the sandboxed service is denied access, offers
+    /// to let it read the files that the filter selects, and retries.
     /// </summary>
     public async Task<T> ReadAsync<T>(string path, Func<ModelFileFilter> createFilter, Func<Task<T>> work)
     {
@@ -96,7 +102,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
 
     private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)
     {
-        Details = ["With --yes, this command opens the folder to the service and carries on."],
+        Details = ["With --yes, this command gives the service access to the folder and continues."],
     };
 
     private static IEnumerable<string> Describe(ServiceWritableFolder folder)
@@ -112,7 +118,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     private static IEnumerable<string> Describe(IReadOnlyList<ServiceAcl> acls)
     {
         foreach (var same in acls.GroupBy(acl => acl.Rights == PosixAcl.Search ? "pass through" : "read"))
-            yield return $"add an ACL entry that lets its user {same.Key} {Summarise([.. same.Select(a => a.Path)])}";
+            yield return $"add an ACL entry that lets the service's user {same.Key} " +
+                $"{Summarise([.. same.Select(a => a.Path)])}";
     }
 
     private static string Summarise(IReadOnlyList<string> paths) => string.Join(", ", paths.Take(MaxListed))

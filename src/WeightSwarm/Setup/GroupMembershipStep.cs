@@ -27,7 +27,10 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
                 $"giving a user access requires root: run `sudo weightswarm setup --user {ShellQuoting.Quote(user)}`");
     }
 
-    /// <summary>Returns the named user, or else the one who ran sudo, if that user now has access.</summary>
+    /// <summary>
+    /// Adds the named user to the group that may control the service or, if none is named, offers to add the one who
+    /// ran sudo. Returns the user's name if the user is now in the group, otherwise null.
+    /// </summary>
     public async Task<string?> RunAsync(string? named)
     {
         var user = named ?? (machine.IsRoot ? session.Terminal.Environment("SUDO_USER") : null);
@@ -44,7 +47,8 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
     private async Task<bool> ConfirmAsync(string user)
     {
         prompt.Introduce($"Members of the group '{Group}' control the node, which includes deleting its models.");
-        return prompt.HasAnswers && await prompt.ConfirmAsync($"Let {user} use it without sudo?", fallback: true);
+        return prompt.HasAnswers
+            && await prompt.ConfirmAsync($"Let {user} control the node without sudo?", fallback: true);
     }
 
     /// <summary>Returns a user's groups in the account database; null if there is no such user.</summary>

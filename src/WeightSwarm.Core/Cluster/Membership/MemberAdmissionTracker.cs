@@ -53,8 +53,8 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     }
 
     /// <summary>
-    /// Admits the existing members when the failure domain rule changes from "node" to "subnet". Their age was not
-    /// tracked before, so none is treated as a new, untrusted node.
+    /// Admits the existing members as trusted when the network changes from one failure domain per node to one per
+    /// subnet. Only the latter rule distrusts new nodes, so the members' ages were not tracked before.
     /// </summary>
     public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
     {
@@ -90,7 +90,10 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
 
-    /// <summary>Returns when (monotonic) a node becomes trusted; null for this node or one always trusted.</summary>
+    /// <summary>
+    /// Returns the monotonic time at which a new node has been known long enough to be trusted. Returns null for this
+    /// node and for nodes that are trusted without waiting.
+    /// </summary>
     public long? GetProbationEndMs(NodeId node)
     {
         if (!IsOpen || node == self || _joinedMs is not { } joined) return null;

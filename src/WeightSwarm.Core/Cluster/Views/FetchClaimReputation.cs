@@ -36,7 +36,10 @@ internal sealed class FetchClaimReputation
 
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
-    /// <summary>Trusts an unreliable node's fetch announcements again if its penalty has ended; true if so.</summary>
+    /// <summary>
+    /// Ends the penalty of a node that did not finish the fetches it announced, if enough time has passed. Returns true
+    /// if it ended, so that the node's announcements are trusted again.
+    /// </summary>
     public bool TryForgive(NodeId node, TimingProfile timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
@@ -56,7 +59,10 @@ internal sealed class FetchClaimReputation
     public void RecordProof(NodeId node, long nowMs) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
-    /// <summary>Records an unanswered challenge. The node's progress is ignored until it provides a proof.</summary>
+    /// <summary>
+    /// Records that a node failed to prove that it has the data that it reports having fetched. Its progress reports
+    /// are ignored until it does.
+    /// </summary>
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 

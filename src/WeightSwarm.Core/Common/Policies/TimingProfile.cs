@@ -9,7 +9,7 @@ public enum RepairUrgency
     U1 = 1,
     /// <summary>The model slice has fewer copies than its target.</summary>
     U2 = 2,
-    /// <summary>Enough copies, but a failure-domain rule is broken.</summary>
+    /// <summary>The model slice has enough copies, but they are not spread over failure domains as required.</summary>
     U3 = 3,
     /// <summary>No repair is needed.</summary>
     None = 4,
@@ -21,7 +21,10 @@ public enum RepairUrgency
 /// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
 public readonly record struct ReplicaFetchDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
-    /// <summary>Maximum lifetime of a fetch announcement, so fake progress cannot block other nodes forever.</summary>
+    /// <summary>
+    /// Maximum time for which a node's announcement that it is fetching a model slice stops others from fetching it.
+    /// The limit keeps faked progress from blocking a repair forever.
+    /// </summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
 }
 
@@ -39,7 +42,7 @@ public sealed record TimingProfile
     public required long LeaseRenewMs { get; init; }
     /// <summary>Lifetime of a node's records unless renewed.</summary>
     public required long LeaseTtlMs { get; init; }
-    /// <summary>How long an offline node's replicas still count, until its own grace period has been learned.</summary>
+    /// <summary>How long an offline node's replicas still count towards the target number of replicas.</summary>
     public required long GraceMs { get; init; }
     /// <summary>A replica counts as recently seen if its node was seen within this window.</summary>
     public required long RecentMs { get; init; }
@@ -51,7 +54,7 @@ public sealed record TimingProfile
     public required int ProbeMisses { get; init; }
     /// <summary>Processing lag at which a node considers itself degraded.</summary>
     public required long LagMs { get; init; }
-    /// <summary>Interval between planner runs.</summary>
+    /// <summary>Interval between runs of the planner, which decides which replicas to fetch or delete.</summary>
     public required long PlanMs { get; init; }
     /// <summary>
     /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
@@ -59,8 +62,8 @@ public sealed record TimingProfile
     /// </summary>
     public required long ReleaseWaitMs { get; init; }
     /// <summary>
-    /// How long other nodes' proofs that they store a model slice allow this node to delete its own replica (R in
-    /// docs/internals/releases.md).
+    /// How long another node's proof that it stores a model slice stays valid. This node may delete its own replica
+    /// only while it has valid proofs (R in docs/internals/releases.md).
     /// </summary>
     public required long ProofValidityMs { get; init; }
     /// <summary>
@@ -79,8 +82,9 @@ public sealed record TimingProfile
     /// <summary>Time after a catalogue entry changes during which its surplus replicas are not deleted.</summary>
     public required long EntrySettleMs { get; init; }
     /// <summary>
-    /// Like <see cref="EntrySettleMs"/>, for changes by a curator (a key allowed to add models). Long enough for the
-    /// network's founder to notice a stolen key. Models added within this period rank below all older ones.
+    /// How long surplus replicas are kept after someone other than the network's founder changes a model's catalogue
+    /// entry. Long enough for the founder to notice a stolen key. Models added within this period also have a lower
+    /// replication priority than all older ones.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
     /// <summary>Interval between audits of each copy.</summary>
@@ -104,13 +108,16 @@ public sealed record TimingProfile
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
     public required long LostMs { get; init; }
-    /// <summary>How long a newly seen node remains untrusted in an open network.</summary>
+    /// <summary>How long a newly seen node remains untrusted, in networks whose failure domains are subnets.</summary>
     public required long ProbationMs { get; init; }
     /// <summary>Period after joining a network during which a node trusts newly seen peers immediately.</summary>
     public required long SettleMs { get; init; }
     /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
-    /// <summary>Time window over which the mass-outage detector (a circuit breaker) averages its baseline.</summary>
+    /// <summary>
+    /// Time window of the moving average of the number of recently seen nodes. A sharp drop below that average is
+    /// treated as a mass outage.
+    /// </summary>
     public required long BreakerWindowMs { get; init; }
     /// <summary>Interval between anti-entropy rounds with each neighbour.</summary>
     public required long ReconcileMs { get; init; }
@@ -122,15 +129,15 @@ public sealed record TimingProfile
     public required long OriginRetryMs { get; init; }
     /// <summary>Maximum backoff for an origin server, unless it requests a longer one.</summary>
     public required long MaxOriginRetryMs { get; init; }
-    /// <summary>Time without data after which an origin counts as stalled.</summary>
+    /// <summary>Time without data after which a download from a model's source URL counts as stalled.</summary>
     public required long OriginStallMs { get; init; }
-    /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
+    /// <summary>How long a download server is avoided after it sent files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
     /// <summary>Approximate interval between a node's checks that a model is still at its download URL.</summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
-    /// Delay before a node first checks a model's download URL, multiplied by its rank among the checking nodes to
-    /// stagger them. Also the minimum interval between one node's checks.
+    /// Spacing between different nodes' first checks of a model's download URL: each waits this long times its position
+    /// among the checking nodes. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
     /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
@@ -145,7 +152,9 @@ public sealed record TimingProfile
     public required long GraftRetryMs { get; init; }
     /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestoreTimeoutMs { get; init; }
-    /// <summary>The delays before fetching a missing replica at this urgency level.</summary>
+    /// <summary>
+    /// The delays before fetching a missing replica, for the <see cref="RepairUrgency"/> of the same name.
+    /// </summary>
     public required ReplicaFetchDelays U0 { get; init; }
     /// <inheritdoc cref="U0"/>
     public required ReplicaFetchDelays U1 { get; init; }
@@ -155,7 +164,8 @@ public sealed record TimingProfile
     public required ReplicaFetchDelays U3 { get; init; }
 
     /// <summary>
-    /// Returns the delays before fetching a replica. <see cref="RepairUrgency.None"/> uses those of U3.
+    /// Returns the delays before fetching a replica of the given urgency. <see cref="RepairUrgency.None"/> is treated
+    /// as the lowest urgency, U3.
     /// </summary>
     public ReplicaFetchDelays GetAcquireDelays(RepairUrgency urgency) => urgency switch
     {

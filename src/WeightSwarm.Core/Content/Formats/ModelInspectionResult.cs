@@ -112,7 +112,10 @@ public sealed record ModelInspectionResult(
     private static bool IsSideFile(string name) => _sideFiles.Any(
         start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Counts the weight files by their headers or names or, failing that, by file type.</summary>
+    /// <summary>
+    /// Counts the weight files present, recognised by their headers or by their names as shards or external tensor
+    /// files. If there are none, counts all files of a type that can hold weights.
+    /// </summary>
     private static int CountPresent(
         IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed,
         List<ExternalFileReference> needed, WeightShardFileInventory sets)

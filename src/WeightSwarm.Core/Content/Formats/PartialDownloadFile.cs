@@ -41,8 +41,8 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
     }
 
     /// <summary>
-    /// Returns an error for each file that a partial download's name shows to be incomplete. Pass all paths in the
-    /// folder, including those excluded from the model.
+    /// Returns an error for each unfinished download in a folder, recognised by the names of the temporary files that
+    /// download tools leave. Pass all paths in the folder, including those excluded from the model.
     /// </summary>
     public static IEnumerable<FormatError> FindErrors(IReadOnlyCollection<string> paths)
     {

@@ -30,8 +30,9 @@ public static class SecretScanner
     }
 
     /// <summary>
-    /// Whether a relative path is the model card, a licence or a file needed to load the model. Such a file is not
-    /// skipped as a secret if a model hub has already published it, since that would only damage the model.
+    /// Whether a relative path is the model card, a licence or a file needed to load the model. If a model hub has
+    /// already published such a file, it is shared even if it seems to contain a secret: omitting it would protect
+    /// nothing and damage the model.
     /// </summary>
     public static bool IsEssential(string path) =>
         _loaderSuffixes.Any(suffix => path.EndsWith(suffix, StringComparison.Ordinal))

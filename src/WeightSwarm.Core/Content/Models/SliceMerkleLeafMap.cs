@@ -3,13 +3,15 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// The range of one file's 16 KiB Merkle leaves that lies within a model slice. <c>File</c> is an index in torrent
-/// order, and <c>FirstLeaf</c> an index within that file. Leaves are never split, since slices and files start on piece
-/// boundaries.
+/// The range of one file's 16 KiB Merkle leaves that lies within a model slice. <c>File</c> is an index into the
+/// torrent's file list, and <c>FirstLeaf</c> an index within that file. Leaves are never split, since slices and files
+/// start on piece boundaries.
 /// </summary>
 public readonly record struct MerkleLeafRange(int File, long FirstLeaf, long Leaves);
 
-/// <summary>Identifies a 16 KiB Merkle leaf by file index (in torrent order) and index within the file.</summary>
+/// <summary>
+/// Identifies a 16 KiB Merkle leaf by its file's index in the torrent and its own index within that file.
+/// </summary>
 public readonly record struct MerkleLeafPosition(int File, long Leaf);
 
 /// <summary>
@@ -31,7 +33,7 @@ public sealed class SliceMerkleLeafMap
         PieceLength = pieceLength;
     }
 
-    /// <summary>Builds the map from a manifest, which must belong to the entry.</summary>
+    /// <summary>Builds the map of slices to Merkle leaves from a model's manifest and its catalogue entry.</summary>
     public static SliceMerkleLeafMap Create(Manifest manifest, Entry entry)
     {
         var files = TorrentFileLayout.PlaceFiles(
@@ -69,8 +71,8 @@ public sealed class SliceMerkleLeafMap
     }
 
     /// <summary>
-    /// Returns the Merkle leaves in the given parts of a model slice, one range per torrent piece. Ignores parts that
-    /// do not exist.
+    /// Returns the Merkle leaves of the pieces of a model slice that a progress bitmap marks as downloaded, one range
+    /// per piece. Ignores bits beyond the end of the slice.
     /// </summary>
     public ImmutableArray<MerkleLeafRange> GetRuns(int slice, SliceProgressMap parts)
     {
@@ -88,7 +90,7 @@ public sealed class SliceMerkleLeafMap
     public int GetPieceIndex(MerkleLeafPosition position) =>
         _files[position.File].FirstPiece + (int)(position.Leaf / LeavesPerPiece);
 
-    /// <summary>Returns a leaf's size in bytes: 16 KiB, or less at the end of a file.</summary>
+    /// <summary>Returns the number of bytes that a Merkle leaf covers: 16 KiB, or less at the end of a file.</summary>
     public int GetLeafBytes(MerkleLeafPosition position) =>
         (int)Math.Min(Torrents.PieceLength.LeafBytes,
             _files[position.File].Bytes - position.Leaf * Torrents.PieceLength.LeafBytes);

@@ -11,7 +11,7 @@ public static class MerkleTree
 {
     private const int Size = Hash256.Size;
 
-    /// <summary>Returns the number of leaves in a file of the given size.</summary>
+    /// <summary>Returns the number of 16 KiB Merkle leaves in a file of the given size.</summary>
     public static long CountLeaves(long bytes) => PieceLength.CountPieces(bytes, PieceLength.LeafBytes);
 
     /// <summary>Returns the smallest k such that 2^k is at least <paramref name="count"/>.</summary>
@@ -22,7 +22,7 @@ public static class MerkleTree
         return height;
     }
 
-    /// <summary>Returns the number of levels between the leaves and the piece layer.</summary>
+    /// <summary>Returns the number of Merkle tree levels between the 16 KiB leaves and the piece hashes.</summary>
     public static int GetPieceHeight(long pieceLength) => GetHeight(pieceLength / PieceLength.LeafBytes);
 
     /// <summary>Computes the root of a tree of the given height whose leaves are all zero hashes.</summary>
@@ -47,7 +47,7 @@ public static class MerkleTree
     {
         if (row.IsEmpty || row.Length % Size != 0 || row.Length / Size > 1L << height)
             throw new ArgumentException(
-                $"{row.Length} bytes are not a valid row for a tree of height {height}", nameof(row));
+                $"{row.Length} bytes are not a row of hashes for a Merkle tree of height {height}", nameof(row));
         if (row.Length == Size && height == 0) return new Hash256(row);
         var work = new byte[row.Length + Size];
         row.CopyTo(work);
@@ -67,7 +67,10 @@ public static class MerkleTree
     public static Hash256 ComputePieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
         ComputeRoot(leaves, GetPieceHeight(pieceLength), default);
 
-    /// <summary>Writes the hash of each 16 KiB of data to the row, and returns the number of bytes written.</summary>
+    /// <summary>
+    /// Writes the Merkle leaf hash of each 16 KiB block of the data to <paramref name="row"/>, and returns the number
+    /// of bytes written.
+    /// </summary>
     public static int HashLeaves(ReadOnlySpan<byte> data, Span<byte> row)
     {
         var written = 0;
@@ -76,7 +79,7 @@ public static class MerkleTree
         return written;
     }
 
-    /// <summary>Returns the leaf hashes of <paramref name="data"/> as a new row.</summary>
+    /// <summary>Hashes each 16 KiB block of the data and returns these Merkle leaf hashes, concatenated.</summary>
     public static byte[] HashLeaves(ReadOnlySpan<byte> data)
     {
         var row = new byte[CountLeaves(data.Length) * Size];

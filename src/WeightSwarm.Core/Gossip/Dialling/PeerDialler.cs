@@ -19,7 +19,10 @@ internal sealed class PeerDialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>Caches the last check that found all monitors connected; valid until either value changes.</summary>
+    /// <summary>
+    /// The nodes that monitor this node and the count of closed connections, as of the last check that found all those
+    /// nodes connected. The check is skipped until either value changes.
+    /// </summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -135,7 +138,10 @@ internal sealed class PeerDialler(
         return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
     }
 
-    /// <summary>Returns an address's trust level. New nodes have none, unless saved as long-lived neighbours.</summary>
+    /// <summary>
+    /// Returns how far the peer at an address is trusted. A recently joined node is not trusted, unless it was one of
+    /// this node's longest-lived neighbours in the previous run.
+    /// </summary>
     private PeerTrustLevel GetTrust(PeerAddress address) =>
         address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
         : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None

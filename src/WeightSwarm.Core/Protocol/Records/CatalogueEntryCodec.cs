@@ -5,7 +5,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts catalogue entries to and from protobuf record bodies, which model proposals also use.</summary>
+/// <summary>
+/// Converts catalogue entries to and from protobuf record bodies. Requests to add a model to the catalogue use the same
+/// format.
+/// </summary>
 internal static class CatalogueEntryCodec
 {
     private const ulong MaxSeenMs = 1UL << 62;
@@ -103,7 +106,10 @@ internal static class CatalogueEntryCodec
             (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
         : new CatalogueEntryDates(record.IssuedMs, record.Seq, record.IssuedMs);
 
-    /// <summary>Returns an entry record's body with explicit dates, ready for re-signing.</summary>
+    /// <summary>
+    /// Returns a catalogue entry's serialised body with its added and changed dates filled in, so that signing it again
+    /// does not change them.
+    /// </summary>
     public static ByteString WithDates(Record record)
     {
         var body = V1.Entry.Parser.ParseFrom(record.Body);
@@ -129,8 +135,9 @@ internal static class CatalogueEntryCodec
         (body.Facts is null || WeightMetadataCodec.IsValid(body.Facts));
 
     /// <summary>
-    /// Whether <c>add</c> would accept the name and revision. <see cref="IsValid"/> does not check this: older daemons
-    /// keep records with invalid names, and all nodes must keep the same records.
+    /// Whether a catalogue entry's model name and revision are ones that the <c>add</c> command would accept.
+    /// <see cref="IsValid"/> does not check this: older daemons keep records with invalid names, and all nodes must
+    /// keep the same records.
     /// </summary>
     public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
 

@@ -14,12 +14,21 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public sealed class GossipRecordSet
 {
-    /// <summary>Maximum lease of network rules or a catalogue entry. Only version 0.1 drops them on expiry.</summary>
+    /// <summary>
+    /// Maximum lifetime that a record of network rules or a catalogue entry may state. Only version 0.1 daemons drop
+    /// these records when they expire; later versions keep them.
+    /// </summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
-    /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
+    /// <summary>
+    /// Maximum lifetime, in milliseconds, of a record that asks for a model to be added to the catalogue or rejects
+    /// such a request.
+    /// </summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
-    /// <summary>Lease of a node record or proposal that is published only to retract the previous one.</summary>
+    /// <summary>
+    /// Lifetime of a record published only to replace an earlier one and then expire. This retracts a node's membership
+    /// record, or its request to add a model to the catalogue.
+    /// </summary>
     public const long RetractionTtlMs = 1_000;
 
     private readonly ISignatureVerifier _verifier;
@@ -62,9 +71,15 @@ public sealed class GossipRecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
+    /// <summary>
+    /// The index used to find which records differ from any peer's. If this node follows only some catalogue shards, it
+    /// excludes the records that belong to a shard.
+    /// </summary>
     public RecordReconciliationIndex Index => _indexes.Main;
-    /// <summary>The reconciliation indexes: one for all records, and one per separately reconciled subset.</summary>
+    /// <summary>
+    /// The indexes used to find which records differ from a peer's: one for all records, and one for each subset that
+    /// is synchronised separately.
+    /// </summary>
     internal ReconciliationIndexes Indexes => _indexes;
     /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
     internal bool IsSharded => _filter is not null;
@@ -108,7 +123,7 @@ public sealed class GossipRecordSet
         return record is null ? AddRecordResult.Malformed : Offer(record, now);
     }
 
-    /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
+    /// <summary>Decodes a serialised record without checking whether to accept it; null if it is malformed.</summary>
     public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? RecordEnvelopeCodec.Read(bytes, Network);
 
     /// <summary>Returns all records of an author, ordered by key.</summary>
@@ -181,8 +196,8 @@ public sealed class GossipRecordSet
     }
 
     /// <summary>
-    /// Removes and returns an author's oldest model proposals if the new one takes the author over the limit. Keeping
-    /// the newest gives every node the same result, whatever the order of arrival.
+    /// Enforces the per-author limit on requests to add a model to the catalogue, by removing and returning the oldest.
+    /// Keeping the newest gives every node the same result, whatever the order of arrival.
     /// </summary>
     public IReadOnlyList<Record> DropOldProposals(Record newest)
     {
@@ -211,7 +226,10 @@ public sealed class GossipRecordSet
         _indexes.Unshard();
     }
 
-    /// <summary>Returns the Unix time in milliseconds at or before which a lease's end counts as expired.</summary>
+    /// <summary>
+    /// Returns the current Unix time in milliseconds, less an allowance for clock errors. A record whose lifetime ends
+    /// at or before that time counts as expired.
+    /// </summary>
     internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
 
     private bool ExceedsProposalLimit(Record record) =>

@@ -19,7 +19,10 @@ internal static class LeaseRenewalCodec
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>Returns the subject field of a renewal record: its page number, or empty for page 0.</summary>
+    /// <summary>
+    /// Returns the subject field that distinguishes an author's lease renewal records from each other: the record's
+    /// number (page), or empty for number 0.
+    /// </summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -30,7 +33,10 @@ internal static class LeaseRenewalCodec
     /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>Whether a record's own lease has ended, so that it is accepted only if a renewal lists it.</summary>
+    /// <summary>
+    /// Whether a renewable record is past its original expiry time, so that it is accepted only if a renewal record
+    /// extends it.
+    /// </summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 

@@ -14,7 +14,9 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>Whether the lease of network rules or a catalogue entry ended by the cutoff (Unix ms).</summary>
+    /// <summary>
+    /// Whether a record holds network rules or a catalogue entry and its stated lifetime ended by the cutoff (Unix ms).
+    /// </summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 

@@ -41,7 +41,10 @@ internal sealed class AuditSchedule
     public static long GetJitterMs(ReplicaKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
-    /// <summary>Returns a replica's auditors in turn order; fewer than three if failure domains are too few.</summary>
+    /// <summary>
+    /// Returns the nodes assigned to audit a replica, the primary first and then its backups. There are three, unless
+    /// the network has too few failure domains.
+    /// </summary>
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);

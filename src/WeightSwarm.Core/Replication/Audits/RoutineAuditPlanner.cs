@@ -9,50 +9,62 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Queues this node's routine audits (turns) when one of the <see cref="AuditTimeWindows"/> opens. Each replica is
-/// audited once per round of three windows, by the auditors assigned when the round starts. Auditor k acts in window k,
-/// or in a later one if the replica has still not passed an audit. A node that was offline during a window is audited
-/// when it returns. An overdue replica may be audited before the auditor's own window, or between windows after a
-/// missed one.
+/// Schedules this node's routine audits of other nodes' replicas. Audits run in recurring time slots
+/// (<see cref="AuditTimeWindows"/>), and each replica is audited once per cycle of three slots. Its auditors are
+/// assigned when the cycle starts. Auditor k acts in slot k, or in a later one if the replica has still not passed an
+/// audit. A node that was offline during a slot is audited when it returns. An overdue replica may be audited before
+/// the auditor's own slot, or between slots after a missed one.
 /// </summary>
 internal sealed class RoutineAuditPlanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>
-    /// Largest network in which an auditor catches up on all audits of a time window that it missed. In a larger one,
-    /// other auditors are likely to step in, and so many nodes start each day that audited disks would never spin down.
+    /// Maximum network size in which a node makes up for all the audits that it did not run at their regular time. In a
+    /// larger network, other auditors are likely to step in. Also, so many nodes start each day that their late audits
+    /// would keep disks from spinning down.
     /// </summary>
     private const int MaxNodesToCatchUp = 8;
 
     private readonly SortedSet<NodeId> _missed = [];
 
     /// <summary>
-    /// When to audit one node's replicas. Covers overdue replicas and those for which this node's auditor rank is at
-    /// most <c>MaxRank</c>. Audits are spread over <c>LengthMs</c>, starting at the monotonic time <c>FromMs</c> + rank
-    /// * <c>StepMs</c>. <c>StepMs</c> is 0 during an audit window.
+    /// The schedule for auditing one node's replicas. A replica's auditors are ranked from 0 (the primary). This node
+    /// audits a replica if its rank is at most <c>MaxRank</c> or the audit is overdue. The audits start at the
+    /// monotonic time <c>FromMs</c> + rank * <c>StepMs</c> and are spread over <c>LengthMs</c>. <c>StepMs</c> is 0
+    /// except when making up for missed audits.
     /// </summary>
     private readonly record struct HolderAuditTiming(int MaxRank, long FromMs, long LengthMs, long StepMs);
 
-    /// <summary>A replica, this node's rank among its auditors, and when it last passed this node's audit.</summary>
+    /// <summary>
+    /// A replica to audit, with this node's position among its auditors (0 for the primary) and the time at which it
+    /// last passed an audit by this node.
+    /// </summary>
     private sealed record RoutineAudit(ReplicaKey Copy, int Rank, long PassedMs);
 
-    /// <summary>Returns the audit period (epoch) whose assigned auditors currently audit a replica.</summary>
+    /// <summary>
+    /// Returns the number of the audit period (epoch) that determines a replica's current auditors. It is the period in
+    /// which the audited node's current audit cycle started.
+    /// </summary>
     public static long GetEpoch(ReplicaKey copy, long unixMs, TimingProfile timings) =>
         AuditSchedule.GetEpoch(copy, AuditTimeWindows.GetRoundStartMs(copy.Holder, unixMs, timings), timings);
 
     /// <summary>
-    /// Returns the earliest time (Unix ms) at which a passed audit still makes a routine audit unnecessary: the start
-    /// of the node's audit round, minus the time resolution of audit reports. An audit almost a period old never
-    /// counts; otherwise a node that is online only just before its round would be audited every second period.
+    /// Returns a cutoff in Unix ms: a replica that has passed an audit since then needs no routine audit now. The
+    /// cutoff is the start of the audited node's current audit cycle, less the time resolution of audit reports. It is
+    /// at most 11/12 of a cycle ago. Otherwise a node that is online only just before its cycle starts would be audited
+    /// only every second cycle.
     /// </summary>
     public static long GetSufficientPassMs(NodeId holder, long unixMs, TimingProfile timings) => Math.Max(
         AuditTimeWindows.GetRoundStartMs(holder, unixMs, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod,
         unixMs - timings.AuditMs * 11 / 12);
 
-    /// <summary>Records that a node was offline when its routine audit was due in the current audit window.</summary>
+    /// <summary>Records that a node was offline when its routine audit was due, to audit it when it returns.</summary>
     public void NoteMissed(NodeId holder) => _missed.Add(holder);
 
-    /// <summary>Queues the routine audits for the most recent audit window. Call once per window.</summary>
+    /// <summary>
+    /// Queues this node's routine audits for the latest of the recurring time slots in which audits run. Call once per
+    /// slot.
+    /// </summary>
     public void PlanWindow(SwarmView view, Func<AuditSchedule> getSchedule, Instant now)
     {
         _missed.Clear();
@@ -63,7 +75,7 @@ internal sealed class RoutineAuditPlanner(
         QueueTurns(view, plans, getSchedule, now);
     }
 
-    /// <summary>Queues routine audits of nodes that missed the last audit window and are now back online.</summary>
+    /// <summary>Queues audits of nodes that were offline when their routine audits were due and are now back.</summary>
     public void PlanReturns(SwarmView view, List<NodeId> returned, Func<AuditSchedule> getSchedule, Instant now)
     {
         var missed = returned.FindAll(_missed.Remove);
@@ -90,13 +102,17 @@ internal sealed class RoutineAuditPlanner(
     }
 
     /// <summary>
-    /// Schedules missed audits outside an audit window. The first auditor gives a restarted node time to load its
-    /// replicas. Backup auditors follow within hours, as they may never be online with that node in a later window.
+    /// Schedules audits that were missed at their regular time. The primary auditor first gives a restarted node time
+    /// to load its replicas. Backup auditors follow within hours, because at the next regular time they may not be
+    /// online together with that node.
     /// </summary>
     private static HolderAuditTiming PlanCatchUp(long lengthMs, TimingProfile timings, Instant now) =>
         new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
 
-    /// <summary>Returns the audit window's length, in ms, for every other known node that stores replicas.</summary>
+    /// <summary>
+    /// Returns, for every other known node that stores replicas, the time in ms over which to spread its routine
+    /// audits.
+    /// </summary>
     private SortedDictionary<NodeId, long> GetWindowLengths(SwarmView view)
     {
         var slices = new SortedDictionary<NodeId, long>();
@@ -162,8 +178,9 @@ internal sealed class RoutineAuditPlanner(
         auditors.Take(count).All(id => view.Nodes.GetValueOrDefault(id) is not { AbsentSinceMs: null });
 
     /// <summary>
-    /// Queues one node's audits in a batch per model, so that both nodes load a model's metadata only once. The batch
-    /// longest without a passed audit comes first, so audits that did not fit into the last round are not missed again.
+    /// Queues the audits of one node, grouped by model so that both nodes load each model's metadata only once. The
+    /// model that has gone longest without passing an audit comes first, so that audits for which time ran out are not
+    /// missed again.
     /// </summary>
     private void QueueBatches(List<List<RoutineAudit>> batches, HolderAuditTiming plan, long roundMs)
     {

@@ -30,8 +30,9 @@ public sealed record UpstreamLocation(WebSeedUrl Files, HuggingFaceRevisionLocat
     }
 
     /// <summary>
-    /// Infers a Hugging Face URL for an entry that has a commit but no source, as when added from a local cache or
-    /// clone. Skips private networks, whose model names must not leak, and test networks, whose names are fictitious.
+    /// Infers the Hugging Face URL of a model that has a Git commit but no source URL, as when it was added from a
+    /// local cache or clone. Returns null in private networks, whose model names must not leak, and in test networks,
+    /// whose names are fictitious.
     /// </summary>
     private static string? InferAddress(Entry entry, Policy policy) =>
         !policy.IsPrivate && policy.Timings == TimingProfile.Real && entry.Source.Length == 0

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public sealed record UnsignedRecord(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
 {
     /// <summary>
-    /// Signs the drafts, which must differ in kind or subject. They share one sequence number, because sequence numbers
-    /// follow the clock: thousands of consecutive ones would run ahead of it, and peers would reject the records.
+    /// Signs a batch of records, which must differ in kind or subject, all with the same sequence number. Sequence
+    /// numbers are based on the clock, so thousands of consecutive ones would lie in the future and be rejected.
     /// </summary>
     public static IReadOnlyList<Record> SignAll(
         IEnumerable<UnsignedRecord> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>

@@ -41,10 +41,10 @@ internal static class AuditReplyMapper
         copy.Verified = evidence <= ReplicaEvidence.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
-        if (audits.WasSlow(key)) copy.Reason += "; it was slow to answer its last timed challenge";
+        if (audits.WasSlow(key)) copy.Reason += "; it was slow to answer the last timed audit of this copy";
     }
 
-    /// <summary>Adds the results of this node's own audits.</summary>
+    /// <summary>Adds to the <c>status</c> reply the results of this node's audits of other nodes.</summary>
     public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
     {
         var since = core.Now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);

@@ -13,7 +13,10 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>Maps a model to a reply. For an uncatalogued model, reads stored amounts from local replicas.</summary>
+    /// <summary>
+    /// Builds a model's description for a control API reply. If the model is not in the catalogue, the numbers of
+    /// slices and bytes stored come from this node's replica table.
+    /// </summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);
@@ -44,7 +47,10 @@ internal static class ModelReplyMapper
             ? "selection" : "",
     };
 
-    /// <summary>Describes the local models that the catalogue does not list, by name.</summary>
+    /// <summary>
+    /// Builds control API descriptions of the models that are on this node but not in the network's catalogue, sorted
+    /// by name.
+    /// </summary>
     public static Task<List<ModelInfo>> DescribeUnlistedAsync(
         SwarmCoreWorkQueue inbox, SwarmSnapshot? swarm, NodeStore store, ReplicaTable table,
         CancellationToken cancellation)
@@ -53,7 +59,10 @@ internal static class ModelReplyMapper
         return inbox.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
     }
 
-    /// <summary>Maps a model, catalogued or not. Must run on the event loop that owns the swarm core.</summary>
+    /// <summary>
+    /// Builds a model's description for a control API reply, whether or not it is in the catalogue. Must run on the
+    /// event loop of the protocol state machine.
+    /// </summary>
     public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
     {
         var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
@@ -62,7 +71,7 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    /// <summary>Maps a model in the snapshot's catalogue.</summary>
+    /// <summary>Builds the control API description of a model that is in the catalogue.</summary>
     public static ModelInfo MapCatalogued(SwarmSnapshot swarm, Core.Content.Models.Entry entry) => Map(
         swarm, entry, new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, swarm.View!.Policy.IsPrivate));
 

@@ -75,12 +75,13 @@ internal sealed class NetworkCommandHandler(
             FollowsNetwork = after.Entry.Copies == 0,
         };
         if (after.Entry.Copies != copies)
-            reply.Notes.Add("Another curator's entry for this model takes precedence; the founder can overrule it");
+            reply.Notes.Add("Someone else also added this model, and their number of copies takes precedence; " +
+                "the network's founder can overrule it");
         if (after.Origin.HasChanged) reply.Notes.Add(
             "This number includes extra copies, because the model has changed or is unavailable at its origin");
         if (after.IsFounderEntry && !before.IsFounderEntry)
-            reply.Notes.Add("The model's catalogue entry now belongs to the founder, so its curator can no longer " +
-                "change or withdraw it");
+            reply.Notes.Add("The model's catalogue entry now belongs to the founder, so whoever added the model " +
+                "can no longer change or withdraw it");
         if (after.GetTarget(policy) < before.GetTarget(policy))
             reply.Notes.Add(
                 DescribeTrimming(after.IsFounderEntry ? policy.Timings.EntrySettleMs : policy.Timings.CuratorSettleMs));
@@ -135,7 +136,8 @@ internal sealed class NetworkCommandHandler(
         ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
     private static string DescribeTrimming(long settleMs) =>
-        $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and keep two spares";
+        $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and keep up to " +
+        "two more than the target";
 
     private async Task<NetworkReply> GetEnteredReplyAsync(CancellationToken cancellation)
     {

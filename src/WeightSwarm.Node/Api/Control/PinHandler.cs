@@ -20,7 +20,9 @@ internal sealed class PinHandler(
 
     private readonly Lock _lock = new();
 
-    /// <summary>Pins the model that the request names, if any, and lists the pinned models.</summary>
+    /// <summary>
+    /// Pins the requested model, if any, so that this node stores all of it. Returns the list of pinned models.
+    /// </summary>
     /// <exception cref="ControlException">The model is unknown, is refused by this node, or does not fit.</exception>
     public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
     {
@@ -75,12 +77,14 @@ internal sealed class PinHandler(
             throw Refuse("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw Refuse(
-                "declined", entry, "this node declines it. `weightswarm declined` shows the rule and how to remove it");
+                "declined", entry, "this node is set not to store it. " +
+                "`weightswarm declined` shows the rule and how to remove it");
         var missing = GetMissingBytes(core, entry);
         if (missing == 0) return entry;
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw Refuse("in-place", entry, "it is served from your own folder, which is never written to and lacks " +
-                $"some parts. `weightswarm restore {ShellQuoting.Quote(name)} DIR` gets a whole copy to add instead");
+            throw Refuse("in-place", entry, "it is served from your own folder, which lacks some parts and is " +
+                $"never written to. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
+                "copy, and add that instead");
         freeBytes += core.GetCacheRoom(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core)

@@ -9,11 +9,14 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Note">A message for the owner, or empty.</param>
 internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
 {
-    /// <summary>Creates the result for a proof that failed for a reason other than a file mismatch.</summary>
+    /// <summary>
+    /// Creates the result for a model whose files could not be proved to match their Git commit, although no mismatch
+    /// was found.
+    /// </summary>
     public static CommitProofCreationResult None(string reason) => new(null, $"no proof kept: {reason}");
 
     /// <summary>
-    /// Stores a commit proof if the local data shows that every file of the model belongs to the Git commit.
+    /// Checks that every local file of a model matches its Git commit and, if so, stores the Git objects that prove it.
     /// <paramref name="getPath"/> returns the path of a complete local file, or null. <paramref name="isHashed"/> means
     /// that the files have just been verified against the manifest's SHA-256.
     /// </summary>
@@ -22,7 +25,8 @@ internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
         ContentAddressedStore store, CancellationToken cancellation)
     {
         var bytes = proof.ToBytes();
-        if (bytes.Length > GitCommitProof.MaxBytes) return None($"it would be too large ({bytes.Length} bytes)");
+        if (bytes.Length > GitCommitProof.MaxBytes)
+            return None($"the commit's Git objects are too large ({bytes.Length} bytes)");
         var (found, problem) = CommitProofProvider.Check(bytes, revision, manifest);
         if (found is null) return Mismatch(problem);
         var compared = GitCommitFileVerifier.Run(found.Chain, getPath, isHashed, cancellation);

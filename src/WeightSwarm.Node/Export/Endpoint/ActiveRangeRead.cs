@@ -31,12 +31,15 @@ internal sealed class ActiveRangeRead : IDisposable
     /// <summary>The slices that the read still needs.</summary>
     public SliceReadRequest Slices { get; private set; }
 
-    /// <summary>Subscription to updates on who stores the model, if fetching. Disposed of with the read.</summary>
+    /// <summary>
+    /// Keeps this node informed of which peers store the model; null if the read needs nothing from them. Disposed of
+    /// with the read.
+    /// </summary>
     public IDisposable? Interest { get; set; }
 
     /// <summary>
-    /// Allows the slices before a piece to be evicted from the cache. Otherwise several half-finished reads could fill
-    /// the donated space and deadlock.
+    /// Records that the read has reached a piece, so that earlier model slices may be evicted from the cache. Without
+    /// this, several half-finished reads could fill the donated space and deadlock.
     /// </summary>
     public void AdvanceTo(int piece)
     {

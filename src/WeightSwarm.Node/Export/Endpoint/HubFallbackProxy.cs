@@ -21,13 +21,19 @@ internal sealed record HubFallbackRequest(string[] Parts)
     /// <summary>Path segments of a URL to request first, to check that the client has access; null to skip.</summary>
     public string[]? AccessCheck { get; init; }
 
-    /// <summary>Edits a file listing, or returns null to reject it. Null if the response is not a listing.</summary>
+    /// <summary>
+    /// A function that edits the upstream server's file listing, or returns null to reject it. Not set for requests
+    /// other than file listings.
+    /// </summary>
     public Func<JsonArray, JsonArray?>? EditListing { get; init; }
 
     /// <summary>Whether an upstream "file not found" response is passed on to the client.</summary>
     public bool MayBeAbsent { get; init; }
 
-    /// <summary>Replacement X-Repo-Commit header for a revision without a Git commit; null keeps upstream's.</summary>
+    /// <summary>
+    /// The X-Repo-Commit header to send to the client for a model revision that has no Git commit. If null, the
+    /// upstream server's header is passed on.
+    /// </summary>
     public string? OwnCommit { get; init; }
 }
 
@@ -38,7 +44,7 @@ internal sealed record HubFallbackRequest(string[] Parts)
 /// </summary>
 internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions options, Clock clock) : IDisposable
 {
-    /// <summary>The remedy for a client whose request was not forwarded because no hub is set.</summary>
+    /// <summary>Advice for a client whose request was not forwarded because <c>hub.fallback</c> is not set.</summary>
     public const string Remedy = "to get it from Hugging Face, set hub.fallback (fallback = \"https://huggingface.co\" "
         + "under [hub] in the node's configuration) and run `weightswarm config reload`";
 
@@ -57,7 +63,10 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
     private readonly ConcurrentDictionary<Uri, Lazy<RestrictedHttpClient>> _clients = new();
     private volatile HubBackoff? _skip;
 
-    /// <summary>Suspends optional upstream requests after a timeout. Reloading the settings ends it.</summary>
+    /// <summary>
+    /// A pause in optional requests to the <c>hub.fallback</c> server, after one of them timed out. Reloading the
+    /// settings ends the pause.
+    /// </summary>
     private sealed record HubBackoff(NodeSettings Settings, long UntilMs);
 
     public bool IsEnabled => Hub is not null;
@@ -111,8 +120,8 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
     }
 
     /// <summary>
-    /// Forwards a request about a catalogued model. Returns false, with the response untouched, if the hub fails or
-    /// denies access: the model must load even when the hub has lost it.
+    /// Forwards a request about a model in the catalogue to the <c>hub.fallback</c> server. If that server fails or
+    /// denies access, returns false without writing a response, so that this node can still serve the model itself.
     /// </summary>
     public async Task<bool> TryForwardAsync(HttpContext context, HubFallbackRequest request)
     {
@@ -188,7 +197,7 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
         return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
     }
 
-    /// <summary>Sends the request, and follows redirects only within the hub's server.</summary>
+    /// <summary>Sends a request to the <c>hub.fallback</c> server, following only same-server redirects.</summary>
     private async Task<HubFallbackResponse> SendAsync(
         HttpContext context, Uri hub, string[] parts, CancellationToken cancellation, bool isCheck = false)
     {

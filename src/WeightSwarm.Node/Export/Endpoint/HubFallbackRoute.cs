@@ -1,20 +1,32 @@
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Decides which requests may be forwarded to the fallback hub, and builds their URLs.</summary>
+/// <summary>
+/// Decides which requests may be forwarded to the Hugging Face-compatible server in <c>hub.fallback</c>, and builds
+/// their URLs.
+/// </summary>
 internal static class HubFallbackRoute
 {
-    /// <summary>Whether decoded path segments name the only read operation that uses POST.</summary>
+    /// <summary>
+    /// Whether a request path, given as decoded segments, is Hugging Face's <c>paths-info</c> API, the only read
+    /// operation that uses POST.
+    /// </summary>
     public static bool IsPathsInfo(string[] parts) =>
         parts is ["api", _, _, "paths-info", _] or ["api", _, _, _, "paths-info", _];
 
-    /// <summary>Whether decoded path segments name a route that clients use to load a repository.</summary>
+    /// <summary>
+    /// Whether a request path, given as decoded segments, is one that clients use to read a Hugging Face repository,
+    /// and so may be forwarded.
+    /// </summary>
     public static bool IsForwardable(string[] parts) => parts.All(IsPlain) && parts
         is ["api", "models" or "datasets" or "spaces", _, ..] or ["api", "whoami-v2"]
         or [not "api", "resolve" or "raw", _, _, ..] or [not "api", _, "resolve" or "raw", _, _, ..]
         or ["datasets" or "spaces", _, _, "resolve" or "raw", _, _, ..]
         or ["v2", _, _, "manifests" or "blobs", _];
 
-    /// <summary>Returns the URL below a hub's root. <paramref name="query"/> is empty or starts with '?'.</summary>
+    /// <summary>
+    /// Builds a URL on a Hugging Face-compatible server from path segments. <paramref name="query"/> is empty or starts
+    /// with '?'.
+    /// </summary>
     public static Uri GetUrl(Uri hub, string[] parts, string query) =>
         new(hub.AbsoluteUri + FormatPath(parts) + query);
 

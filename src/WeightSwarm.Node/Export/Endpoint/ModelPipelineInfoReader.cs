@@ -6,15 +6,19 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Reads a served model's task from its model card, which is verified like any other download.</summary>
+/// <summary>
+/// Reads a model's Hugging Face pipeline task, such as text generation, from its model card (README.md). The card is
+/// hash-checked like any other file that this node serves.
+/// </summary>
 internal sealed class ModelPipelineInfoReader(VerifiedFileStreamer streamer, ReplicaTable table, Clock clock)
 {
     // Clients wait 10 s for metadata.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Returns the task, without the card's values if the card is unavailable. <paramref name="mayFetch"/> allows
-    /// fetching the card from peers, which costs a whole slice.
+    /// Returns a model's Hugging Face pipeline information, such as its task. Values from the model card are omitted if
+    /// the card is unavailable. <paramref name="mayFetch"/> allows fetching the card from peers, which downloads the
+    /// whole slice that contains it.
     /// </summary>
     public async Task<ModelPipelineInfo> ReadAsync(ServedModelRevision revision, bool mayFetch, HttpContext context)
     {

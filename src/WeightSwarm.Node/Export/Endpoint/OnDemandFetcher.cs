@@ -16,8 +16,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Downloads model data that an HTTP client has requested and this node lacks. The data is stored in complete slices
-/// within the donated space, where the swarm core treats it as a cache.
+/// Downloads model data that an HTTP client has requested and this node lacks. The data is stored as complete slices in
+/// donated space, and counts as an evictable cache rather than as replicas.
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
@@ -65,8 +65,8 @@ internal sealed class OnDemandFetcher(
     }
 
     /// <summary>
-    /// Whether a piece will never arrive, because the model is no longer shared or is seeded from the user's own files
-    /// and they have changed.
+    /// Whether waiting for a piece is pointless. Either this node no longer shares the model, or it serves the model
+    /// from the user's own files, which have changed and are never repaired.
     /// </summary>
     internal bool IsUnobtainable(ServedModelFile file, int piece) =>
         table.Models.TryGetValue(file.Content.Entry.ModelId, out var replica)
@@ -107,7 +107,10 @@ internal sealed class OnDemandFetcher(
 
     public void Dispose() => _prioritising.Dispose();
 
-    /// <summary>Requests missing slices and subscribes to updates on holders; null if none is missing.</summary>
+    /// <summary>
+    /// Starts fetching the model slices that a read needs and this node lacks. Returns a subscription to updates on
+    /// which peers store the model, or null if no slice is missing.
+    /// </summary>
     private async Task<IDisposable?> FetchAsync(ActiveRangeRead read, HttpContext context)
     {
         var (file, entry, cancellation) = (read.File, read.Entry, context.RequestAborted);
@@ -136,7 +139,7 @@ internal sealed class OnDemandFetcher(
             inbox.Post(new CoreInput.FetchRequested(entry, slice));
     }
 
-    /// <summary>Has the engine write the pieces that it has received to their files.</summary>
+    /// <summary>Makes the BitTorrent engine write a model's received pieces to their files.</summary>
     private async Task FlushAsync(Entry entry, CancellationToken cancellation)
     {
         if (table.FindShared(entry) is not { Key: { Length: > 0 } key }) return;

@@ -144,7 +144,10 @@ internal sealed class SwarmEventLoop(
         return core.Handle(new CoreInput.Tick(), now);
     }
 
-    /// <summary>Saves negative peer scores once a minute. Their half-life is eleven minutes.</summary>
+    /// <summary>
+    /// Saves the reputation scores of misbehaving peers once a minute. These scores decay with a half-life of eleven
+    /// minutes.
+    /// </summary>
     private void SaveScores(SwarmCore? core)
     {
         var now = clock.Now;
@@ -153,7 +156,10 @@ internal sealed class SwarmEventLoop(
         store.Reputation.SaveScores([.. core.BadScores], now.UnixMs);
     }
 
-    /// <summary>Persists records before any output runs, so that nothing is sent that a crash could lose.</summary>
+    /// <summary>
+    /// Saves the state machine's record changes to the database. Runs before its other outputs are executed, so that
+    /// nothing is sent that a crash could lose.
+    /// </summary>
     private void Persist(List<CoreOutput> outputs)
     {
         // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.

@@ -181,7 +181,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>
-    /// Starts a download job or returns the running one. Removes the metadata job <paramref name="lookup"/>, if any.
+    /// Starts a download job, or returns an identical job that is running. Removes <paramref name="lookup"/>, the job
+    /// that fetched the model's metadata, if there is one.
     /// </summary>
     internal async Task<DownloadJob> StartAsync(
         StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
@@ -214,7 +215,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>Makes a running job continue with the hub, token and proxy of the latest command.</summary>
+    /// <summary>Switches a running download to the server, access token and proxy of a repeated command.</summary>
     private void SwitchAccess(DownloadJob job, HubConnectionInfo access)
     {
         var current = job.Access;

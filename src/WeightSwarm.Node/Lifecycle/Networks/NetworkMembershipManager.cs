@@ -39,7 +39,8 @@ internal sealed class NetworkMembershipManager(
         if (!fromCurrent && network.Network is { } current)
             throw CreateHasNetworkError(
                 current,
-                "add --from-current to create a successor with its catalogue, run `weightswarm network leave` first");
+                "add --from-current to replace it with a new network that has the same catalogue, " +
+                "run `weightswarm network leave` first");
         using var founder = NodeKey.Generate();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
         var records = UnsignedRecord.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
@@ -124,7 +125,7 @@ internal sealed class NetworkMembershipManager(
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new ControlException(
                 CommandExitCode.Refused, "clock-wrong",
-                "this machine's clock disagrees with its network, so the successor would get wrong dates; set the "
+                "this machine's clock disagrees with its network, so the new network would get wrong dates; set the "
                     + "clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }

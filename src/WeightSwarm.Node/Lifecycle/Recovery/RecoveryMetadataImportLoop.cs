@@ -6,9 +6,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Imports the recovery metadata of each donated folder when it appears: at startup, when it is donated, and when its
-/// disk returns. It does so again when a stored .torrent has been lost. Polling the folders also answers a
-/// <see cref="DonatedFolderInUseCheck"/> (a check whether a daemon is using the folder) while the replica storage layer
+/// Imports the metadata that is kept next to the models in each donated folder for recovery. Runs at startup, when a
+/// folder is donated or its disk returns, and when a stored .torrent has been lost. As a side effect, its polling shows
+/// a <see cref="DonatedFolderInUseCheck"/> that this daemon is using the folder, even while the replica storage layer
 /// is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(

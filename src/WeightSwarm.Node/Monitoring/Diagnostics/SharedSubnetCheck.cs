@@ -5,7 +5,8 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// Detects that copies are not made because nodes meet on one subnet, as they do on a WireGuard or Tailscale overlay.
+/// Detects that replicas are not being made because nodes share one subnet and so count as one failure domain, as
+/// happens on a WireGuard or Tailscale VPN.
 /// </summary>
 internal static class SharedSubnetCheck
 {

@@ -8,7 +8,7 @@ public static class TorrentOrMagnetDetector
     /// <summary>Whether a text is meant as a magnet link.</summary>
     public static bool IsMagnet(string text) => MagnetLink.IsMagnetLink(text);
 
-    /// <summary>Whether a file's content is a .torrent, regardless of whether it may be fetched.</summary>
+    /// <summary>Whether the bytes look like a .torrent file. Does not check that this node can download it.</summary>
     public static bool IsTorrent(byte[] bytes) =>
         BencodeDocument.Parse(bytes, ThirdPartyTorrent.Limits, out _)?.Root.TryGet("info"u8, out _) == true;
 }

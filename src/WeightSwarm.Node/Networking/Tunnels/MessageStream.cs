@@ -37,7 +37,7 @@ internal static class MessageStreamExtensions
     }
 }
 
-/// <summary>Presents a tunnel as the two halves of a gossip stream.</summary>
+/// <summary>Reads and writes gossip frames over a tunnelled connection, through gRPC's stream interfaces.</summary>
 internal sealed class TunnelFrameStream(Stream stream) : IAsyncStreamReader<Frame>, IAsyncStreamWriter<Frame>
 {
     public Frame Current { get; private set; } = new();

@@ -5,15 +5,19 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>Opens tunnels to members, using a third node's relay only if neither end can be dialled.</summary>
+/// <summary>
+/// Opens tunnels (end-to-end TLS connections) to other nodes. Relays through a third node only if neither end accepts
+/// incoming connections.
+/// </summary>
 internal sealed partial class TunnelDialer(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, ILogger<TunnelDialer> log)
 {
     private const int MaxRelaysTried = 3;
 
     /// <summary>
-    /// Returns the nodes through which a tunnel to the target can be opened, best first: the target itself or this node
-    /// (the target connects back), then relays. Gossip uses only relays, since a direct stream needs no tunnel.
+    /// Returns the nodes through which a tunnel to the target can be opened, best first. The target's own id means
+    /// dialling it directly, and this node's id means asking the target to connect back. Relays follow. For gossip,
+    /// only relays are returned, since a direct gossip stream needs no tunnel.
     /// </summary>
     public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
     {

@@ -7,8 +7,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Gets a connection to a peer that cannot be dialled, by asking it over gossip to dial this node. A ticket matches the
-/// incoming connection to the request. Thread-safe.
+/// Gets a connection to a peer that cannot be dialled, by asking it over gossip to dial this node. The request carries
+/// a random token, which the peer sends back to identify the connection. Thread-safe.
 /// </summary>
 internal sealed class TunnelRendezvous(GossipStreamTable sessions)
 {
@@ -17,7 +17,9 @@ internal sealed class TunnelRendezvous(GossipStreamTable sessions)
     private readonly ConcurrentDictionary<(NodeId Peer, ByteString Ticket), TaskCompletionSource<TunnelConnection>>
         _waiting = new();
 
-    /// <summary>Returns the peer's connection, which the caller must dispose of.</summary>
+    /// <summary>
+    /// Asks a peer over gossip to connect to this node, and returns that connection. The caller must dispose of it.
+    /// </summary>
     /// <exception cref="IOException">There is no gossip stream to the peer.</exception>
     public async Task<TunnelConnection> CallAsync(NodeId peer, CancellationToken cancellation)
     {
@@ -37,8 +39,9 @@ internal sealed class TunnelRendezvous(GossipStreamTable sessions)
     }
 
     /// <summary>
-    /// Hands a connection to the call that issued the ticket to this peer, and returns a task that ends when the caller
-    /// has finished with it. Returns null if no call is waiting.
+    /// Passes an incoming connection to the <see cref="CallAsync"/> that asked the peer to connect, identified by the
+    /// random token <paramref name="ticket"/>. Returns a task that ends when the connection is no longer in use, or
+    /// null if no such call is waiting.
     /// </summary>
     public Task? TryDeliver(NodeId peer, ByteString ticket, Stream stream)
     {

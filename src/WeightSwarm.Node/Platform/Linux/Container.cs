@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Platform.Linux;
 public static partial class Container
 {
     /// <summary>
-    /// The variable that the image sets to 1. Containers are not detected in any other way, because a system container
-    /// such as LXC has a permanent root and its own systemd.
+    /// The environment variable that the WeightSwarm container image sets to 1. Other containers are deliberately not
+    /// detected: a system container such as LXC has persistent storage and its own systemd, like a normal host.
     /// </summary>
     public const string Variable = "WEIGHTSWARM_CONTAINER";
 
@@ -22,10 +22,13 @@ public static partial class Container
         "Run commands in the daemon's own container, with docker exec or podman exec. If this is that container, its " +
         "log shows why the daemon is not running";
 
-    /// <summary>The remedy for a command that may not use the socket, as a sentence without its full stop.</summary>
+    /// <summary>
+    /// Advice shown when a command in a container is denied access to the daemon's control socket. It is a sentence
+    /// without its full stop.
+    /// </summary>
     public const string UserAdvice = "Run the command as the container's own user, without --user";
 
-    /// <summary>The image's mount point for donated space, which is its default donation.</summary>
+    /// <summary>The folder in the container image in which replicas are stored by default; a mount point.</summary>
     public const string DataFolder = "/data";
 
     /// <summary>Whether this process runs in the WeightSwarm container image.</summary>
@@ -36,7 +39,9 @@ public static partial class Container
         ? " on the host, and start the container again with the same volumes as before"
         : ", for example with `sudo mount -a`";
 
-    /// <summary>The prefix for a command that changes the daemon's own files.</summary>
+    /// <summary>
+    /// The prefix "sudo " for suggested commands that change the daemon's files; empty in a container.
+    /// </summary>
     internal static string Sudo => IsCurrent ? "" : "sudo ";
 
     /// <summary>The suffix " on the host" for suggested commands in a container; empty outside a container.</summary>

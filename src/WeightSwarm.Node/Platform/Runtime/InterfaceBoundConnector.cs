@@ -75,8 +75,8 @@ internal sealed class InterfaceBoundConnector(DaemonOptions options)
     }
 
     /// <summary>
-    /// Returns the name of the daemon's interface if one of a proxy's addresses is on this machine, where the proxy is
-    /// free to use another interface; otherwise null. An address on the loopback device selects no route to bypass.
+    /// Detects a proxy on this machine, whose traffic could bypass the network interface that the daemon is bound to.
+    /// Returns that interface's name if so, otherwise null. Also null if the daemon is bound to the loopback interface.
     /// </summary>
     /// <exception cref="SocketException">The interface is down.</exception>
     public string? FindBypassedInterface(IEnumerable<IPAddress> proxyAddresses)

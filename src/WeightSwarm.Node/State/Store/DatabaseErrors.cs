@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Finds the remedy for an SQLite error that comes from the database's environment.</summary>
+/// <summary>Explains how to fix SQLite errors caused by an unsuitable file system or by file permissions.</summary>
 internal static class DatabaseErrors
 {
     private const int CannotLock = 3850, CannotMap = 5386; // SQLITE_IOERR_LOCK, SQLITE_IOERR_SHMMAP

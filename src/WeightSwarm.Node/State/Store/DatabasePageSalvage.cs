@@ -26,7 +26,10 @@ internal static class DatabasePageSalvage
             "typeof(subject) = 'blob' AND typeof(envelope) = 'blob'"),
     ];
 
-    /// <summary>Copies the recoverable membership, donation, label and record rows.</summary>
+    /// <summary>
+    /// Copies the readable rows of the tables <c>membership</c>, <c>donation</c>, <c>label</c> and <c>record</c> from a
+    /// damaged database file into a working database.
+    /// </summary>
     /// <param name="damaged">The corrupt file, which is not modified.</param>
     /// <param name="database">The new, empty database.</param>
     internal static void Salvage(string damaged, Database database)

@@ -61,8 +61,8 @@ internal sealed class DonatedFolderStore
     });
 
     /// <summary>
-    /// Returns the range of values that the counter in a donated folder's marker file may have; 0 at first. The bounds
-    /// differ only while the marker is being rewritten, or after that was interrupted.
+    /// Returns the expected range of the counter in a donated folder's marker file, which is used to detect rollbacks;
+    /// 0 at first. The bounds differ only while the file is being rewritten, or after that was interrupted.
     /// </summary>
     public (long Min, long Max) GetGenerations(Guid id) => _database.Read(session =>
     {
@@ -71,7 +71,10 @@ internal sealed class DonatedFolderStore
         return (Math.Min(max, session.GetMeta(GetMinGenerationKey(id)) ?? max), max);
     });
 
-    /// <summary>Durably saves the range that <see cref="GetGenerations"/> returns.</summary>
+    /// <summary>
+    /// Durably saves the expected range of the counter in a donated folder's marker file, which is used to detect
+    /// rollbacks.
+    /// </summary>
     public void SaveGenerations(Guid id, long min, long max) => _database.Write(session =>
     {
         session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);

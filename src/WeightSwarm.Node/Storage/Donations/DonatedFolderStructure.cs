@@ -12,8 +12,8 @@ public static class DonatedFolderStructure
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
     /// <summary>
-    /// Suggests how to fix the permissions of a path in a model's folder; null if that is not in a donated folder. The
-    /// fix applies to all models there, but not to the donated folder's other contents, which may be the owner's.
+    /// Suggests how to fix the permissions of a path in a model's folder; null if the model is not in a donated folder.
+    /// The fix covers all models in the donated folder, but not the owner's other files there.
     /// </summary>
     internal static string? SuggestAccess(string saveFolder, string path) =>
         Path.GetDirectoryName(saveFolder) is { } models
@@ -21,13 +21,13 @@ public static class DonatedFolderStructure
             ? FileAccessCheck.SuggestFix(models, path) : null;
 
     /// <summary>
-    /// Returns the folder for a model's recovery metadata. It is next to the data folder (named after the torrent) in
-    /// <see cref="GetModelFolder"/>, and never has the same name.
+    /// Returns the folder for the metadata needed to recover a model from disk. It is in <see cref="GetModelFolder"/>,
+    /// next to the data folder, and its name is chosen to differ from that folder's, which is the torrent's name.
     /// </summary>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
+    /// <summary>The possible names of the subfolder with the metadata for recovering a model from disk.</summary>
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
     /// <summary>Returns the folder that contains one subfolder per stored model.</summary>
@@ -45,7 +45,7 @@ public static class DonatedFolderStructure
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
-    /// <summary>The subfolders of a donation that hold model data.</summary>
+    /// <summary>Lists the subfolders of a donated folder that hold model data.</summary>
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
@@ -83,9 +83,9 @@ public static class DonatedFolderStructure
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
     /// <summary>
-    /// Returns the allocated bytes of everything that the daemon keeps in a donation. Sparse files count only their
-    /// allocated blocks, hard links count once, and symbolic links are not followed. Entries deleted during the scan
-    /// are skipped.
+    /// Returns the disk space, in bytes, of everything that the daemon keeps in a donated folder. Sparse files count
+    /// only their allocated blocks, hard links count once, and symbolic links are not followed. Files deleted during
+    /// the scan are skipped.
     /// </summary>
     public static long CountBytes(string donation, CancellationToken cancellation)
     {

@@ -56,6 +56,8 @@ internal sealed record SliceVerificationResult(
     /// </summary>
     public int? Repairs { get; init; }
 
-    /// <summary>Slice size in pieces that <see cref="Slice"/> refers to; null for the current size.</summary>
+    /// <summary>
+    /// The number of pieces per slice that the index <see cref="Slice"/> assumes; null for the model's current number.
+    /// </summary>
     public int? PiecesPerSlice { get; init; }
 }

@@ -74,7 +74,8 @@ internal sealed class OnDemandModelVerifier(
         model.Held.Slices.Concat(model.Suspect.Slices).Order();
 
     /// <summary>
-    /// Whether a slice has been moved to another folder since the snapshot, and deleted from this one.
+    /// Whether a model slice has moved to another folder since <paramref name="model"/> was captured, and so has been
+    /// deleted from the folder being verified.
     /// </summary>
     private bool HasLeft(StoredModelSnapshot model, int slice) =>
         held.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));

@@ -48,7 +48,10 @@ internal readonly record struct HeldModelPortion(int Slices, long Bytes, int Cla
         return shares;
     }
 
-    /// <summary>Whether data may fit on a node, given that published free space is up to a third too low.</summary>
+    /// <summary>
+    /// Whether data might fit on a node. Allows for the free space that a node advertises being up to a third less than
+    /// it really has.
+    /// </summary>
     public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;
 
     /// <summary>Returns the size on disk of some slices of a model, ignoring numbers beyond its last slice.</summary>

@@ -9,7 +9,8 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 public static class SpaceShortfallCalculator
 {
     /// <summary>
-    /// Returns a lower bound in bytes; 0 if the missing replicas fit. Slices without a holder need no space.
+    /// Returns the minimum additional space, in bytes, that the network needs for its missing replicas; 0 if they fit.
+    /// Model slices that no node stores cannot be copied, so they are not counted.
     /// </summary>
     /// <param name="view">The network. Only the models that this node tracks are counted.</param>
     /// <param name="now">The current time.</param>

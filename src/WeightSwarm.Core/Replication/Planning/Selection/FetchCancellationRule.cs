@@ -17,9 +17,9 @@ internal static class FetchCancellationRule
     public static bool MayCancel(SliceFetchAnnouncement claim) => claim.ProgressPercent < NoCancelPercent;
 
     /// <summary>
-    /// Returns why this node should stop fetching a model slice, or null to continue. The slice must be the last one
-    /// that <paramref name="tally"/> counted, and the count must exclude this node's fetch. A fetch that
-    /// <paramref name="completesCopy"/> is meant to exceed the target.
+    /// Returns why this node should stop fetching a model slice, or null to continue. Call it right after
+    /// <paramref name="tally"/> has counted the slice's replicas, excluding this node's fetch. If
+    /// <paramref name="completesCopy"/> is set, the fetch continues even if the slice already has enough replicas.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchAnnouncement claim,
@@ -42,8 +42,8 @@ internal static class FetchCancellationRule
     }
 
     /// <summary>
-    /// Returns a reason to cancel the fetch if this node's failure domain already has a counted replica or a
-    /// higher-ranked fetch.
+    /// Returns a reason to cancel this node's fetch if another node in its failure domain already has a replica of the
+    /// slice that counts, or is fetching one and takes precedence; otherwise null.
     /// </summary>
     private static string? FindDomainConflict(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchAnnouncement claim)

@@ -13,7 +13,9 @@ internal sealed record LocalPlannerInput
     /// Bytes free for another model slice: the most on any one volume, after quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
-    /// <summary>Free bytes available to each model, listed only if less than <see cref="FreeBytes"/>.</summary>
+    /// <summary>
+    /// Overrides of <see cref="FreeBytes"/>, by model id, for models that cannot use all of this node's free space.
+    /// </summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
     public required long DonatedBytes { get; init; }
@@ -46,9 +48,9 @@ internal sealed record LocalPlannerInput
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of 1 GiB model slices that this node may announce it is fetching at once, unless its
-    /// <see cref="Throughput"/> allows more. The planner also caps the number at free space / 100 GiB + 1. Smaller
-    /// slices count by size, so up to four times as many are allowed.
+    /// Maximum number of 1 GiB model slices that this node may fetch at once, unless its <see cref="Throughput"/>
+    /// allows more. The planner also caps the number at 1 plus one per 100 GiB of free space. Smaller slices count in
+    /// proportion to their size, so up to four times as many are allowed.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
     public FetchThroughput Throughput { get; init; }
@@ -59,7 +61,10 @@ internal sealed record LocalPlannerInput
         : Health >= LocalNodeHealthScore.DegradedScore
             ? "this machine is busy or its network is slow: copying is paused" : null;
 
-    /// <summary>Returns a model's slices to fetch without delay: all if pinned, else those given freed space.</summary>
+    /// <summary>
+    /// Returns the slices of a model to fetch without delay. If the owner has pinned the model to this node, that is
+    /// all of them. Otherwise it is those for which other replicas were just deleted to make room.
+    /// </summary>
     public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
         : RoomMadeFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

@@ -27,20 +27,22 @@ internal sealed class PlacementOrder
         Shares = nodes.View.Find(model.ModelId) is { } seen ? HeldModelPortion.Collect(nodes, seen) : [];
     }
 
-    /// <summary>The digest from which every node's score for the model is computed.</summary>
+    /// <summary>The model's input to rendezvous hashing, from which each node's placement score is computed.</summary>
     public ulong Digest { get; }
 
     /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
     public SortedList<int, HeldModelPortion> Shares { get; }
 
     /// <summary>
-    /// Returns the rendezvous hash digest used to rank nodes for a model. It equals the first slice group's digest, so
-    /// daemons that place each group separately compute the same scores for a model with only one group.
+    /// Returns the rendezvous hash digest used to rank nodes for a model. Some daemons rank nodes for each group of
+    /// slices instead. The first group's digest is used, so that both methods agree for a model with only one group.
     /// </summary>
     public static ulong ComputeDigest(Hash256 salt, Entry model) =>
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
 
-    /// <summary>Whether a sort key is that of a node that is fetching the model or has room for all of it.</summary>
+    /// <summary>
+    /// Whether the node with this placement sort key is fetching the model or has room for all of it.
+    /// </summary>
     public static bool IsFitting(ulong key) => (NodePreferenceTier)(key >> TierShift) <= NodePreferenceTier.FitsWhole;
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
@@ -50,12 +52,13 @@ internal sealed class PlacementOrder
     /// <summary>Whether a node's published free space is enough for what it lacks of the model.</summary>
     public bool CanFinish(int node) => _nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
 
-    /// <summary>Returns the sort key of a node in the table; lower is better.</summary>
+    /// <summary>Returns the key that ranks a node, given by index, as a place for the model; lower is better.</summary>
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
 
     /// <summary>
-    /// Returns a node's sort key for allocating scarce space. Nodes must agree on it before seeing each other's fetch
-    /// announcements, so a running fetch raises a node's rank only if the complete model may fit on that node.
+    /// Returns the key that ranks a node as a place for the model when space is scarce. Nodes must agree on this order
+    /// before they learn of each other's fetches. A running fetch therefore improves a node's rank only if the whole
+    /// model may fit on that node.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
         node, IsWorking(node) && HeldModelPortion.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
@@ -73,7 +76,10 @@ internal sealed class PlacementOrder
             | score >> (63 - SlicesShift);
     }
 
-    /// <summary>Returns the sort key of a node that has none of the model, given its score and free bytes.</summary>
+    /// <summary>
+    /// Returns the key that ranks a node as a place for the model, for a node that stores none of it yet. It depends on
+    /// the node's rendezvous hashing score and free bytes; lower is better.
+    /// </summary>
     public ulong GetNewcomerKey(ulong score, long freeBytes) =>
         (ulong)(freeBytes >= _modelBytes
             ? NodePreferenceTier.FitsWhole : NodePreferenceTier.Other) << TierShift | score >> (63 - TierShift);

@@ -16,7 +16,10 @@ internal sealed record ReplicaDeficit
     public required long Bytes { get; init; }
     /// <summary>The rendezvous score that this node would announce when fetching the slice; lower is better.</summary>
     public required ulong Score { get; init; }
-    /// <summary>This node's rendezvous score for the model, and the slice's position in its fetch order.</summary>
+    /// <summary>
+    /// Tie-breaker between equally urgent repairs: this node's rendezvous hashing score for the model, then the slice's
+    /// position in the order in which this node fetches the model's slices.
+    /// </summary>
     public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
     public HigherRankedFetchers Workers { get; init; }
@@ -36,9 +39,10 @@ internal sealed record ReplicaDeficit
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// Orders model slices for repair: recently added models last, whoever added them; then by urgency and fewest
-    /// replicas; then models that this node has started, and fewest online replicas; then by this node's rank and
-    /// score, so that nodes start on different models.
+    /// Orders model slices by repair priority. Recently added models come last, whoever added them. Otherwise the
+    /// criteria are, in order: highest urgency, fewest replicas, models that this node is already fetching, and fewest
+    /// online replicas. Ties are broken by this node's placement rank and score, so that different nodes start on
+    /// different models.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {

@@ -18,7 +18,10 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
     private readonly Lock _lock = new();
     private Dictionary<(uint Number, ulong StartedMs, string Phase), List<(long At, ulong Bytes)>> _samples = [];
 
-    /// <summary>Samples download progress and returns each job with its rate. Omits jobs that only preview.</summary>
+    /// <summary>
+    /// Samples download progress and returns each job with its transfer rate. Omits jobs that only show what would be
+    /// downloaded.
+    /// </summary>
     public IReadOnlyList<JobWithTransferRate> Estimate(IEnumerable<JobInfo> jobs)
     {
         var timed = new List<JobWithTransferRate>();

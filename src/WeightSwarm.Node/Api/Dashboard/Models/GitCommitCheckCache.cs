@@ -16,7 +16,10 @@ internal sealed class GitCommitCheckCache(ModelCommandHandler models, Clock cloc
 
     private readonly ConcurrentDictionary<string, (long Since, Task<ProofInfo> Proof)> _checks = new();
 
-    /// <summary>Returns the result for an info-hash, starting a check if needed; null while it is running.</summary>
+    /// <summary>
+    /// Returns the cached result of checking that a model, given by info-hash, matches its Git commit. Starts the check
+    /// if needed, and returns null while it is running.
+    /// </summary>
     public ProofInfo? GetOrStartCheck(string model)
     {
         if (_checks.TryGetValue(model, out var check) && clock.Time.GetElapsedTime(check.Since) < _lifetime)
@@ -39,7 +42,7 @@ internal sealed class GitCommitCheckCache(ModelCommandHandler models, Clock cloc
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new ProofInfo { Problem = $"the proof could not be checked: {e.Message}" };
+            return new ProofInfo { Problem = $"the files could not be checked against their Git commit: {e.Message}" };
         }
     }
 }

@@ -23,7 +23,10 @@ internal sealed record SliceStateRow(string[] Kinds)
     public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>Groups adjacent model slices by state if there are more than <paramref name="maxSeparate"/>.</summary>
+    /// <summary>
+    /// Returns the ranges of model slices to draw. Each slice is its own range, unless there are more than
+    /// <paramref name="maxSeparate"/> slices; then adjacent slices in the same state are merged.
+    /// </summary>
     public List<SameStateSliceRange> GetRuns(int maxSeparate)
     {
         var runs = new List<SameStateSliceRange>();

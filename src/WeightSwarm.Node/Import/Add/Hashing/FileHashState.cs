@@ -56,7 +56,9 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>Creates the entry that lets a later run reuse the hashes. Requires all hashes to be known.</summary>
+    /// <summary>
+    /// Creates the cache entry that lets a later run skip hashing this file. All its hashes must be known.
+    /// </summary>
     public CachedFileHashes ToJournalEntry() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);

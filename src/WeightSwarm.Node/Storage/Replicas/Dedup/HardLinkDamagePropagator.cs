@@ -4,12 +4,15 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
-/// <summary>Propagates corruption and repair of a hard-linked file to every model that shares it.</summary>
+/// <summary>
+/// Updates the state of every model that shares a hard-linked file when that file is found corrupt or is repaired.
+/// </summary>
 internal sealed class HardLinkDamagePropagator(
     IdenticalFileFinder identical, StoredSliceTracker holdings, ModelTorrentManager torrents)
 {
     /// <summary>
-    /// Stops advertising other models' slices that share the corrupt bytes, and marks them for re-verification.
+    /// Handles corruption in a file that other models share through hard links: stops advertising their affected
+    /// slices, and marks those for re-verification.
     /// </summary>
     public void OnCorruptionFound(LocalReplica replica, SliceVerificationResult finding)
     {
@@ -37,8 +40,9 @@ internal sealed class HardLinkDamagePropagator(
                 .Stat() is { Links: > 1 });
 
     /// <summary>
-    /// Called when a slice has been stored. Other models that are still waiting for pieces of the same hard-linked
-    /// files stop and re-verify them: the files may be intact now, and no peer may have those models.
+    /// Called when a model slice has been stored, which may also have repaired files that other models share through
+    /// hard links. Their slices that await repair are re-verified instead of downloaded, since there may be no peer to
+    /// download them from.
     /// </summary>
     public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {

@@ -7,7 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The loaded models, by id. Only the replica loop modifies it; proofs and status queries read it from any thread.
+/// The in-memory state of this node's replicas, by model id. Only the event loop that manages replicas modifies it. Any
+/// thread may read it, to answer audits and status queries.
 /// </summary>
 internal sealed class ReplicaTable
 {
@@ -15,7 +16,7 @@ internal sealed class ReplicaTable
 
     internal ConcurrentDictionary<Hash256, LocalReplica> Models { get; } = new();
 
-    /// <summary>For each model, the folders in donations that could not be loaded.</summary>
+    /// <summary>For each model, its folders on donated disks that this node could not open for use.</summary>
     internal ConcurrentDictionary<Hash256, ImmutableArray<UnavailableFolder>> Unavailable { get; } = new();
 
     /// <summary>
@@ -24,20 +25,26 @@ internal sealed class ReplicaTable
     /// </summary>
     internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
 
-    /// <summary>Whether the replica is still loaded and still has the folder.</summary>
+    /// <summary>Whether this replica object is still the one in use for its model and still uses the folder.</summary>
     internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) =>
         IsCurrent(replica) && replica.Folders.Contains(folder);
 
-    /// <summary>Finds a loaded folder and its replica; null if that folder is not loaded.</summary>
+    /// <summary>Finds a model folder that this node has in use, and its replica; null if it is not in use.</summary>
     internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
         Models.GetValueOrDefault(key.Model) is { } replica
             && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;
 
-    /// <summary>Lists the loaded folders in one donation or, by default, all loaded folders.</summary>
+    /// <summary>
+    /// Lists the model folders that this node has in use, each with its replica. If <paramref name="donation"/> is
+    /// given, lists only those inside that donated folder.
+    /// </summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> ListFolders(Guid? donation = null) =>
         FindFolders((_, folder) => donation is null || folder.Donation == donation);
 
-    /// <summary>Lists the loaded folders that match a condition. Allocates nothing for the others.</summary>
+    /// <summary>
+    /// Lists the model folders that this node has in use and that match a condition. Allocates nothing for folders that
+    /// do not match.
+    /// </summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> FindFolders(
         Func<LocalReplica, ReplicaFolder, bool> match)
     {
@@ -49,19 +56,21 @@ internal sealed class ReplicaTable
         return found;
     }
 
-    /// <summary>Lists the donations in which a model has a folder that could not be loaded.</summary>
+    /// <summary>
+    /// Lists the ids of the donated folders in which this node could not open a model's data for use.
+    /// </summary>
     internal List<Guid> ListUnavailableDonations(Hash256 model) =>
         [.. Unavailable.GetValueOrDefault(model, []).Select(folder => folder.Donation)];
 
     /// <summary>
-    /// Finds the replica that this node serves for a catalogue entry; null if there is none or its slices are numbered
-    /// differently.
+    /// Finds the replica that this node serves for a model in the catalogue. Returns null if there is none, or if it is
+    /// divided into slices differently from the catalogue entry.
     /// </summary>
     internal LocalReplica? FindShared(Entry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
         && LocalCatalogueEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
 
-    /// <summary>Bytes read for proofs of possession since startup, in complete pieces.</summary>
+    /// <summary>Bytes read since startup, in whole pieces, to prove to peers that this node has its replicas.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
     /// <summary>
@@ -77,11 +86,15 @@ internal sealed class ReplicaTable
         return (state == SliceState.Held, state == SliceState.Trash);
     }
 
-    /// <summary>Whether a piece of a shared model is present and verified, even if its slice is not held.</summary>
+    /// <summary>
+    /// Whether this node shares the model and has verified the piece, even if the rest of its slice is missing.
+    /// </summary>
     public bool HasPiece(Hash256 model, int piece) =>
         Models.TryGetValue(model, out var replica) && replica.IsShared && replica.Pieces.Has(piece);
 
-    /// <summary>Returns the engine's key for a model; empty if it is not loaded.</summary>
+    /// <summary>
+    /// Returns a model's torrent key in the BitTorrent engine; empty if the model is not in this table.
+    /// </summary>
     public string GetTorrentKey(Hash256 model) => Models.TryGetValue(model, out var replica) ? replica.Key : "";
 
     public int CountInPlace() => Models.Values.Where(c => c.InPlace).Sum(c => c.Held.Count);
@@ -110,7 +123,8 @@ internal sealed class ReplicaTable
                     .Sum(each.Replica.Entry.GetSliceBytes));
 
     /// <summary>
-    /// Returns the held slices in a donation and, optionally, its duplicates of slices held elsewhere.
+    /// Returns the model slices stored in a donated folder, by model id. <paramref name="withDuplicates"/> includes
+    /// redundant copies of slices that this node serves from another folder.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> GetHeldSlices(Guid donation, bool withDuplicates = false) =>
         ListFolders(donation)
@@ -120,8 +134,8 @@ internal sealed class ReplicaTable
             .Where(each => !each.Slices.IsEmpty).ToImmutableSortedDictionary(each => each.Model, each => each.Slices);
 
     /// <summary>
-    /// Fills <paramref name="buffer"/> from a file on disk, without verifying it. <paramref name="file"/> is the index
-    /// in torrent order, and <paramref name="offset"/> is relative to that file.
+    /// Fills <paramref name="buffer"/> from a file on disk, without verifying it. <paramref name="file"/> is an index
+    /// into the torrent's file list, and <paramref name="offset"/> is relative to that file.
     /// </summary>
     /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>

@@ -7,8 +7,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Reads the owner's files whose timestamp has changed but whose size has not, to find out whether their contents did.
-/// Daylight saving time on FAT, backup tools and <c>touch</c> all change timestamps alone. Used by the replica loop.
+/// Re-reads the owner's own model files whose timestamp has changed but whose size has not, to find out whether their
+/// contents changed. Daylight saving time on FAT, backup tools and <c>touch</c> all change only timestamps. Used by the
+/// event loop that manages replicas.
 /// </summary>
 internal sealed partial class ChangedFileVerifier(
     NodeStore store, ReplicaWorkQueue queue, Func<IScrubReader> readers, ILogger<ChangedFileVerifier> log)
@@ -27,7 +28,10 @@ internal sealed partial class ChangedFileVerifier(
 
     public bool IsRunning(Hash256? model) => _running.Any(key => model is null || key.Model == model);
 
-    /// <summary>Whether a changed file may still have the right contents.</summary>
+    /// <summary>
+    /// Whether a file whose metadata changed must be read to tell if it is intact: its size is the same, and it has not
+    /// already failed verification in this state.
+    /// </summary>
     public bool IsUndecided(LocalModelKey key, FileChange change) =>
         change.SameSizeStamp is { } stamp && _different.GetValueOrDefault(key)?.GetValueOrDefault(stamp.Path) != stamp;
 
@@ -71,7 +75,10 @@ internal sealed partial class ChangedFileVerifier(
         LogUnchanged(completed.Model, same.Count, key.Folder);
     }
 
-    /// <summary>Returns the files that match the model; null, after a pause, if that cannot be decided now.</summary>
+    /// <summary>
+    /// Returns the files whose contents still match the model's hashes. If those hashes cannot be read, waits for the
+    /// retry delay and returns null.
+    /// </summary>
     private List<UserFileFingerprint>? FindSame(
         ValidatedModelMetadata content, LocalModelKey key, List<UserFileFingerprint> stamps, CancellationToken stopping)
     {

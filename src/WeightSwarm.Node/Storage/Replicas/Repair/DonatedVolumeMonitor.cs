@@ -8,9 +8,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Compares the state of each donated disk with the state in which its models were loaded, and reloads the models for
-/// which it differs. That covers disks that disappear, return, move, are remounted, become read-only, are forgotten or
-/// are rolled back, and files that become readable again.
+/// Detects changes to donated disks and reloads the models stored on them. That covers disks that disappear, return,
+/// move, are remounted, become read-only, are no longer donated or are rolled back, and files that become readable
+/// again.
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
     NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, ReplicaTable table,
@@ -19,7 +19,10 @@ internal sealed partial class DonatedVolumeMonitor(
 {
     private readonly HashSet<Guid> _away = [];
 
-    /// <summary>Runs one comparison. Reads each donation's marker file, and no model data.</summary>
+    /// <summary>
+    /// Checks the donated disks for changes once, and reloads the affected models. The check reads only each donated
+    /// folder's marker file, not model data.
+    /// </summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
         var donations = ledger.GetStatus().ToDictionary(status => status.Donation.Id);
@@ -40,8 +43,8 @@ internal sealed partial class DonatedVolumeMonitor(
     }
 
     /// <summary>
-    /// Whether a model had to be reloaded because one of its disks changed, which explains an error without any data
-    /// loss.
+    /// Checks the donated disks for changes, such as an unmount, and returns whether the model had to be reloaded. If
+    /// so, the change explains an I/O error, which then does not indicate lost data.
     /// </summary>
     public async Task<bool> HasDiskChangedAsync(LocalReplica replica, CancellationToken stopping)
     {
@@ -77,9 +80,9 @@ internal sealed partial class DonatedVolumeMonitor(
     }
 
     /// <summary>
-    /// Re-verifies a donated folder after it or the database was rolled back. A slice recorded as verified may be
-    /// missing or corrupt, and a trashed one may be the last copy. None is deleted, or advertised before it is
-    /// verified.
+    /// Re-verifies a donated folder after it or the database was rolled back. A slice recorded as verified may now be
+    /// missing or corrupt, so it is not advertised until verified again. Nothing is deleted, because even a slice in
+    /// the trash may be the last copy.
     /// </summary>
     private async Task ReverifyAsync(DonatedFolderStatus status, FolderRollbackState age, CancellationToken stopping)
     {
