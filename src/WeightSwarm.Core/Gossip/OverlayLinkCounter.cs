@@ -14,14 +14,17 @@ internal sealed class OverlayLinkCounter
     /// <summary>Invalidates the cached link counts after a stream closes.</summary>
     public void Invalidate() => _isStale = true;
 
-    /// <summary>Invalidates the cached counts if a stream's link flag changed, and returns its new value.</summary>
+    /// <summary>
+    /// Marks the cached neighbour counts as stale if a flag on a gossip session changed. Returns
+    /// <paramref name="after"/>, for use in the flag's setter.
+    /// </summary>
     public bool Track(bool before, bool after)
     {
         _isStale |= before != after;
         return after;
     }
 
-    /// <summary>Recounts if necessary and returns this instance.</summary>
+    /// <summary>Recounts the links to gossip neighbours if any has changed, and returns this instance.</summary>
     public OverlayLinkCounter Refresh(Session[] all)
     {
         if (!_isStale) return this;

@@ -98,9 +98,9 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Makes a link lazy (ids only) because it delivered a duplicate. It may already be lazy on this side: the peer may
-    /// not have received the earlier prune yet, or a prune and a graft may have crossed and left the two ends in
-    /// different states.
+    /// Switches a link to carrying only record ids because it delivered a duplicate, and sends the peer a Plumtree
+    /// prune message. If this side has already switched, the message is repeated after a delay, because messages that
+    /// crossed may have left the two ends in different states.
     /// </summary>
     public void Prune(Session session, Instant now)
     {
@@ -110,8 +110,9 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Handles a Plumtree prune message, which makes a link lazy. If concurrent records cause all eager links to be
-    /// pruned, grafts the link with the lowest latency instead of waiting until a record is missed.
+    /// Handles a Plumtree prune message, which switches a link to carrying only record ids. Concurrent broadcasts can
+    /// leave no link that carries full records. In that case, the other link with the lowest latency is switched back
+    /// immediately, before a record is missed.
     /// </summary>
     public void OnPrune(Session session)
     {
@@ -129,10 +130,10 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Makes a link eager (carrying full records) after it delivered a new record or a graft (a request for full
-    /// records). If the link was lazy (ids only), also sends a graft, as the peer may still act on an earlier prune.
-    /// Otherwise the ends would disagree, the link would carry nothing, and the next duplicate would prune the other
-    /// link too.
+    /// Switches a link to carrying full records (Plumtree's "eager" mode), after the peer delivered a new record or
+    /// asked for full records. If the link carried only ids, also sends a graft message so that the peer switches too.
+    /// Otherwise the peer could still act on an earlier prune message, and the next duplicate could leave this node
+    /// with no link that delivers full records.
     /// </summary>
     public void MakeEager(Session session)
     {

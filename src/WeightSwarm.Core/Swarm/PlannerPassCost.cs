@@ -5,8 +5,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Limits how often events may start a planner pass. The core reads no clock, so the cost of a pass is estimated from
-/// its size, with unit costs rounded up from <c>tests/bench planner</c>.
+/// Limits how often events may run the replication planner, to bound its CPU use. The protocol code is deterministic
+/// and cannot time itself, so a run's cost is estimated from its size. The unit costs are rounded up from
+/// <c>tests/bench planner</c>.
 /// </summary>
 internal static class PlannerPassCost
 {
@@ -16,8 +17,8 @@ internal static class PlannerPassCost
     private const long GapPerCost = 50;
 
     /// <summary>
-    /// Returns the time, in milliseconds, that must pass after this plan before an event may start another pass: from
-    /// one second to the planning interval.
+    /// Returns the minimum delay in milliseconds before an event may run the replication planner again. It grows with
+    /// the cost of the given plan, from one second up to the regular planning interval.
     /// </summary>
     public static long GetMinGapMs(SwarmView view, ReplicationPlan plan) => GetMinGapMs(
         view, view.Watched.Sum(model => (long)model.Entry.Slices),

@@ -71,7 +71,10 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Loads a new torrent with a check of its files, or leaves it idle if the caller allows that.</summary>
+    /// <summary>
+    /// Loads a newly added torrent into libtorrent and checks its files. Leaves it unloaded instead if
+    /// <paramref name="spec"/> allows that and there is nothing to download.
+    /// </summary>
     /// <returns>Whether it was loaded.</returns>
     /// <exception cref="TorrentEngineException">The .torrent is unreadable or libtorrent rejects it.</exception>
     public bool Start(TorrentSpec spec)
@@ -93,7 +96,7 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Loads an idle torrent. Returns whether it is loaded afterwards.</summary>
+    /// <summary>Loads the torrent into libtorrent if it is unloaded. Returns whether it is loaded afterwards.</summary>
     public bool TryLoad(IPAddress? requester = null)
     {
         lock (_lock) return EnsureLoaded(requester) is not null;
@@ -102,7 +105,10 @@ internal sealed class RegisteredTorrent
     /// <summary>Whether the torrent is not loaded and has something to serve. Never blocks.</summary>
     public bool IsWorthLoading => _loaded is null && _have.CountSet() > 0;
 
-    /// <summary>Loads an idle torrent that a peer's handshake requests. Runs on libtorrent's network thread.</summary>
+    /// <summary>
+    /// Loads the torrent into libtorrent because an incoming peer asked for it in its handshake. Runs on libtorrent's
+    /// network thread.
+    /// </summary>
     public void LoadForHandshake(IPAddress requester, byte[] metainfo)
     {
         if (!_lock.TryEnter(_networkThreadWait)) return;
@@ -117,7 +123,8 @@ internal sealed class RegisteredTorrent
     }
 
     /// <summary>
-    /// Starts unloading the torrent unless it is in use; <paramref name="reloads"/> requests a reload.
+    /// Starts removing the torrent from libtorrent to free memory; returns false if it is in use. If
+    /// <paramref name="reloads"/> is set, it is loaded again afterwards.
     /// </summary>
     public bool TryUnload(TorrentStatus status, bool reloads)
     {
@@ -156,7 +163,9 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Starts fetching the files that have been waiting for memory, if there is enough now.</summary>
+    /// <summary>
+    /// Starts downloading files that were deferred for lack of memory for their Merkle trees, if there is enough now.
+    /// </summary>
     public void RetryWaitingFiles()
     {
         lock (_lock)
@@ -174,7 +183,10 @@ internal sealed class RegisteredTorrent
                 torrent.Native.SetDeadline(piece, milliseconds);
     }
 
-    /// <summary>Connects to a peer. During an unload, defers that until the reload; does nothing while idle.</summary>
+    /// <summary>
+    /// Connects the torrent to a peer. If the torrent is being unloaded from libtorrent, connects once it is loaded
+    /// again. Does nothing if it is already unloaded.
+    /// </summary>
     public void Connect(IPEndPoint peer)
     {
         lock (_lock)
@@ -271,7 +283,10 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Adds or removes an info-hash-only stub that matches encrypted handshakes while unloaded.</summary>
+    /// <summary>
+    /// Adds or removes a stub torrent that has only the info-hash. The stub lets libtorrent recognise encrypted
+    /// handshakes for this torrent while the real one is not loaded.
+    /// </summary>
     public void SetPlaceholder(bool isWanted)
     {
         lock (_lock)
@@ -282,7 +297,9 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Returns the size of the Merkle trees that no wanted piece needs, in bytes.</summary>
+    /// <summary>
+    /// Returns the bytes of memory used by Merkle trees of files that are no longer being downloaded.
+    /// </summary>
     public long MeasureStaleTrees()
     {
         lock (_lock) return _loaded?.Fetched.MeasureStaleTrees(IsFetchingIn) ?? 0;
@@ -348,7 +365,10 @@ internal sealed class RegisteredTorrent
         _pendingPeers.Clear();
     }
 
-    /// <summary>Returns the priorities to give to libtorrent, without the files that must wait for memory.</summary>
+    /// <summary>
+    /// Returns the piece priorities for libtorrent, skipping files whose Merkle trees do not yet fit in the memory
+    /// budget.
+    /// </summary>
     private byte[] Admit(LoadedTorrent torrent)
     {
         var priorities = _priorities.ToBytes();

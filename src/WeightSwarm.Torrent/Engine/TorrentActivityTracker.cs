@@ -13,16 +13,21 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
     /// <summary>The payload bytes sent and received before the torrent was last loaded.</summary>
     public long EarlierBytes { get; set; }
 
-    /// <summary>Whether a peer is expected to dial again, which may take it a few minutes.</summary>
+    /// <summary>
+    /// Whether the torrent was loaded for a peer that is expected to reconnect, which may take a few minutes.
+    /// </summary>
     public bool AwaitsPeer { get; set; }
 
-    /// <summary>The timestamp at which the torrent became due to release its Merkle tree memory, or null.</summary>
+    /// <summary>
+    /// The timestamp at which the torrent became due to be unloaded, to free its Merkle tree memory for waiting
+    /// downloads; null if it is not due.
+    /// </summary>
     public long? TurnEndedAt { get; set; }
 
     /// <summary>The time since the last transfer or request.</summary>
     public TimeSpan Quiet => time.GetElapsedTime(Volatile.Read(ref _activeAt));
 
-    /// <summary>The time since pieces were last wanted.</summary>
+    /// <summary>The time since the torrent last had pieces left to download.</summary>
     public TimeSpan SinceFetching => time.GetElapsedTime(Volatile.Read(ref _fetchingAt));
 
     /// <summary>Whether the torrent had sent or received any payload at the last <see cref="OnStatus"/>.</summary>
@@ -30,10 +35,13 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
 
     public void Touch() => Volatile.Write(ref _activeAt, time.GetTimestamp());
 
-    /// <summary>Records that pieces are wanted now.</summary>
+    /// <summary>Records the current time as the last time that the torrent had pieces left to download.</summary>
     public void OnFetching() => Volatile.Write(ref _fetchingAt, time.GetTimestamp());
 
-    /// <summary>Records the torrent's status, whose totals include <see cref="EarlierBytes"/>.</summary>
+    /// <summary>
+    /// Records the torrent's latest status, to detect transfer activity. The status's byte totals include
+    /// <see cref="EarlierBytes"/>.
+    /// </summary>
     public void OnStatus(TorrentStatus status)
     {
         var transferred = status.TotalDownloadedBytes + status.TotalUploadedBytes - EarlierBytes;

@@ -38,9 +38,9 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     }
 
     /// <summary>
-    /// Sets the handler for peers that ask for an unknown torrent, named by 40 hex digits. It runs on libtorrent's
-    /// network thread and may add the torrent without a check. It must not throw, nor wait for a thread that uses the
-    /// session. Call at most once.
+    /// Sets the handler called when a peer asks for a torrent that is not in the session. It gets the info-hash as 40
+    /// hex digits, and may add the torrent without checking its files. It runs on libtorrent's network thread, so it
+    /// must not throw or wait for a thread that uses the session. Call at most once.
     /// </summary>
     public void HandleUnknownTorrents(Action<string, IPEndPoint> handler)
     {

@@ -20,7 +20,7 @@ internal static class DashboardCommand
                 "Remove the password, which closes the dashboard to other machines", SetPasswordAsync),
             CreateCredentialCommand(
                 commandLine, "token", "Print a new token for reading /metrics from other machines, replacing the old",
-                "Revoke the token without creating another", SetTokenAsync),
+                "Revoke the /metrics token without creating another", SetTokenAsync),
         };
         commandLine.Bind(command, _ => new DashboardStatusOptions(), ShowAsync);
         return command;

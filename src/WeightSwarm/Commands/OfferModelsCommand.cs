@@ -18,7 +18,7 @@ internal static class OfferModelsCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var command = new Command("offer", "Offer local models that are not in the catalogue")
+        var command = new Command("offer", "Offer local models for the network's catalogue")
         {
             models, all, includePrivate,
         };

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>proposals</c>: lists the models that members have proposed, and accepts or refuses them.</summary>
+/// <summary><c>proposals</c>: lists, accepts or refuses members' requests to add models to the catalogue.</summary>
 internal static class ProposalsCommand
 {
     internal sealed record ListProposalsOptions;
@@ -31,7 +31,7 @@ internal static class ProposalsCommand
     {
         var model = CommonOptions.Model();
         var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: as proposed)");
-        var command = new Command("accept", "Add a proposed model to the catalogue (requires a curator's key)")
+        var command = new Command("accept", "Add a proposed model to the catalogue (requires permission to add models)")
         {
             model, copies,
         };
@@ -50,7 +50,10 @@ internal static class ProposalsCommand
             HelpName = "TEXT",
             Required = true,
         };
-        var command = new Command("refuse", "Refuse a proposed model (requires a curator's key)") { model, reason };
+        var command = new Command("refuse", "Refuse a proposed model (requires permission to add models)")
+        {
+            model, reason,
+        };
         commandLine.Bind(command, parsed => new RefuseProposalOptions(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(reason)), RefuseAsync);
         return command;

@@ -16,8 +16,8 @@ internal static class MissingFilesFormatter
         var add = $"`weightswarm add {ShellQuoting.Quote($"{name}@{revision.Split('+')[0]}")}`";
         return extent switch
         {
-            "selection" => $"only some files of the commit are kept; {add} adds the whole repository",
-            "unconfirmed" => $"may be missing files from the commit; {add} checks and adds them",
+            "selection" => $"only some files of the source Git commit are kept; {add} adds the whole repository",
+            "unconfirmed" => $"may be missing files from its source Git commit; {add} checks and adds them",
             _ => "",
         };
     }

@@ -3,7 +3,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints rules against hosting models (<c>decline</c>, <c>declined</c>, <c>accept</c>).</summary>
+/// <summary>
+/// Prints the owner's rules for which models this node must not store (<c>decline</c>, <c>declined</c>, <c>accept</c>).
+/// </summary>
 internal static class ModelDeclineRuleReport
 {
     public static void Print(string schema, CliSession session, DeclinedReply reply, Action<TextOutput> text) =>
@@ -16,7 +18,10 @@ internal static class ModelDeclineRuleReport
             },
             text);
 
-    /// <summary>Writes a new rule against hosting, the models it matches, and what to do about stored ones.</summary>
+    /// <summary>
+    /// Prints a newly added rule that blocks models from being stored on this node, the models that it matches, and how
+    /// to remove any that are already stored.
+    /// </summary>
     public static void WriteNewRule(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;

@@ -120,8 +120,8 @@ internal sealed class ModelHealthTextReport
         foreach (var model in changed.Take(shown))
             text.Sentence($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
-            text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
-                $"`weightswarm health --wide`");
+            text.Sentence($"The download source changed for {Plural.Format(changed.Count - shown, "more model")}; " +
+                "see `weightswarm health --wide`");
     }
 
     private string Summarise()
@@ -215,7 +215,7 @@ internal sealed class ModelHealthTextReport
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
             ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
-            : $"{copies}, which may not last a year; request more with `weightswarm add --copies`";
+            : $"{copies}, but it could still be lost within a year; request more with `weightswarm add --copies`";
     }
 
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)

@@ -8,7 +8,7 @@ namespace WeightSwarm.Cli.Service;
 /// </summary>
 internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line)
 {
-    /// <summary>The folder's volume if that has no file owners; otherwise null.</summary>
+    /// <summary>The folder's volume if it is FAT or NTFS, which have no Unix file owners; otherwise null.</summary>
     public FatOrNtfsVolume? Volume { get; init; }
 
     /// <summary>The ACL entries that the service needs to reach the folder.</summary>
@@ -16,8 +16,8 @@ internal sealed record ServiceWritableFolder(string Path, bool Exists, string Li
 }
 
 /// <summary>
-/// A file or folder that the service will read. <c>Binds</c> are the paths in home folders that its sandbox must show,
-/// and <c>Acls</c> the entries that its user needs.
+/// A file or folder that the service will read. <c>Binds</c> are the paths under home folders to bind-mount into its
+/// systemd sandbox. <c>Acls</c> are the ACL entries that the service's user needs.
 /// </summary>
 internal sealed record ServiceReadableFolder(string Path, IReadOnlyList<string> Binds, IReadOnlyList<ServiceAcl> Acls);
 
@@ -89,8 +89,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     }
 
     /// <summary>
-    /// Finds what the service needs to see a path and its symbolic links' targets, without changing anything. Private
-    /// files there stay private.
+    /// Determines the bind mounts and ACL entries that make a path, and the targets of its symbolic links, visible to
+    /// the service. They grant no access to private files there. Changes nothing.
     /// </summary>
     /// <exception cref="CliException">The path does not exist.</exception>
     public async Task<ServiceReadableFolder> ChooseVisibleAsync(string path)
@@ -98,13 +98,15 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         var real = GetExistingRealPath(path);
         if (await FindUnreadableAsync(real) is { } unreadable)
             log($"'{unreadable}' is not world-readable, so the service may be unable to read it; under sudo, `add` " +
-                "and `adopt` offer to open the files that they need");
+                "and `adopt` offer to grant it access to the model files");
         string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
         return new ServiceReadableFolder(
             path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToReach(real));
     }
 
-    /// <summary>Finds what the service needs to read certain files at a path, without changing anything.</summary>
+    /// <summary>
+    /// Determines the bind mounts and ACL entries that the service needs to read the given files. Changes nothing.
+    /// </summary>
     /// <param name="path">The absolute path of a folder or file.</param>
     /// <param name="files">The absolute paths of the files.</param>
     /// <param name="caller">The user who ran sudo; null for root.</param>
@@ -129,7 +131,10 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             _acls.FindToRead(real, files, caller));
     }
 
-    /// <summary>Lets the service's user read a folder, and returns the systemd directives that show it.</summary>
+    /// <summary>
+    /// Lets the service's user read a folder. Returns the systemd directives that make the folder visible inside the
+    /// service's sandbox.
+    /// </summary>
     /// <exception cref="CliException">The folder cannot be made readable.</exception>
     public async Task<IEnumerable<string>> OpenAsync(ServiceReadableFolder folder)
     {
@@ -169,7 +174,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"this would let the service read all of {real}: specify a model's own folder");
         if (caller is not null && !(caller.CanRead(path) && RealPaths.ListParents(path).All(caller.CanSearch)))
             throw new CliException(ExitCode.Refused, "not-readable",
-                $"you may not read '{real}' without sudo, so it is not opened to the service: copy the model to a " +
+                $"you may not read '{real}' without sudo, so the service gets no access to it: copy the model to a " +
                 "folder of your own");
     }
 

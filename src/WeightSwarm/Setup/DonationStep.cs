@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
 
-/// <summary>Offers the machine's disks and a size, and donates the space.</summary>
+/// <summary>The step of <c>setup</c> that asks which disk and how much space to donate, and donates it.</summary>
 internal sealed class DonationStep(CliSession session, HostMachine machine, SetupPrompt prompt)
 {
     /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
@@ -15,7 +15,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (options.Donate is { } size) ParseSize(size);
     }
 
-    /// <summary>Returns the daemon's warnings about the donation.</summary>
+    /// <summary>Asks for or applies the disk space donation, and returns the daemon's warnings about it.</summary>
     public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
     {
         if (options.Donate is { } given)
@@ -49,7 +49,10 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
             : ByteSize.FormatCompact(megabytes / scale * scale * 1_000_000).Replace(" ", "", StringComparison.Ordinal);
     }
 
-    /// <summary>Parses a size; null for "none" or 0. Unlike <c>donate 0</c>, that keeps an existing donation.</summary>
+    /// <summary>
+    /// Parses the size to donate. Returns null for "none" or 0, which leaves any existing donation unchanged, whereas
+    /// <c>donate 0</c> would end it.
+    /// </summary>
     private static DonateArguments? ParseSize(string text)
     {
         if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
@@ -85,7 +88,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
             ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";
     }
 
-    /// <summary>For a folder that is already donated, suggests leaving it as it is.</summary>
+    /// <summary>Suggests how much space to donate in a folder; "none" (no change) if it is already donated.</summary>
     private async Task<string> SuggestSizeAsync(string folder, StatusReply status)
     {
         var fallback = Container.IsCurrent ? Container.DataFolder : Path.Combine(status.StateFolder, "donation");

@@ -14,7 +14,10 @@ internal static class SetupReport
         donation => $"{ByteSize.FormatCompact(donation.QuotaBytes)} in {donation.Path}" +
             (donation.State == "present" ? "" : $" ({donation.State})")));
 
-    /// <summary>Prints the result. <paramref name="user"/> is the account that has access, or null.</summary>
+    /// <summary>
+    /// Prints the result of <c>setup</c>. <paramref name="user"/> is the account that can control the daemon without
+    /// sudo, or null.
+    /// </summary>
     public static void Print(
         CliSession session, StatusReply status, Reachability reachability, string? user,
         IReadOnlyList<string> warnings) =>

@@ -7,11 +7,11 @@ internal enum PickleArgumentKind
     /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.GetArgumentSize"/>.</summary>
     Fixed,
     LengthPrefixed,
-    /// <summary>One or two lines of text.</summary>
+    /// <summary>The pickle opcode's argument is one or two lines of text.</summary>
     Lines,
 }
 
-/// <summary>The opcodes of protocols 0 to 5 (CPython, Lib/pickletools.py).</summary>
+/// <summary>The opcodes of Python pickle protocols 0 to 5 (CPython, Lib/pickletools.py).</summary>
 internal static class PickleOpcode
 {
     public const byte Mark = (byte)'(', Stop = (byte)'.', Pop = (byte)'0', PopMark = (byte)'1', Dup = (byte)'2',
@@ -39,7 +39,10 @@ internal static class PickleOpcode
         _ => PickleArgumentKind.Unknown,
     };
 
-    /// <summary>Returns the size in bytes of a fixed argument or length prefix, or the number of lines.</summary>
+    /// <summary>
+    /// Returns the size of a pickle opcode's argument: the bytes of a fixed-size argument or of its length prefix, or
+    /// the number of lines of a text argument.
+    /// </summary>
     public static int GetArgumentSize(byte opcode) => opcode switch
     {
         Global or Inst or (byte)'M' or Ext2 => 2,

@@ -9,24 +9,25 @@ public static class CatalogueEntryValidator
     public static string? Validate(Entry entry, Metainfo metainfo)
     {
         if (metainfo.InfoHashV2 != entry.ModelId)
-            return $"the .torrent has the info-hash {metainfo.InfoHashV2}, but the entry has {entry.ModelId}";
-        if (!metainfo.IsHybrid) return "the .torrent is BitTorrent v2 only, but entries require a hybrid torrent";
+            return $"the .torrent has the info-hash {metainfo.InfoHashV2}, but the catalogue has {entry.ModelId}";
+        if (!metainfo.IsHybrid)
+            return "the .torrent is BitTorrent v2 only, but the catalogue requires a hybrid torrent";
         if (!metainfo.InfoHashV1.AsSpan().SequenceEqual(entry.InfoHashV1.AsSpan()))
-            return "the .torrent's v1 info-hash differs from the entry's";
+            return "the .torrent's v1 info-hash differs from the one in the catalogue";
         if (metainfo.PieceLength != entry.PieceLength || metainfo.Pieces != entry.Pieces)
-            return $"the .torrent has {metainfo.Pieces} pieces of {metainfo.PieceLength} bytes, but the entry has " +
-                $"{entry.Pieces} of {entry.PieceLength}";
+            return $"the .torrent has {metainfo.Pieces} pieces of {metainfo.PieceLength} bytes, but the catalogue " +
+                $"has {entry.Pieces} of {entry.PieceLength}";
         if (metainfo.Bytes != entry.Bytes || metainfo.Files.Length != entry.Files)
-            return $"the .torrent has {metainfo.Files.Length} files and {metainfo.Bytes} bytes, but the entry has " +
-                $"{entry.Files} and {entry.Bytes}";
+            return $"the .torrent has {metainfo.Files.Length} files and {metainfo.Bytes} bytes, but the catalogue " +
+                $"has {entry.Files} and {entry.Bytes}";
         return SliceLayout.Fits(metainfo, entry.PiecesPerSlice, entry.SliceLeaves)
             ? null
-            : $"the entry's slices of {entry.PiecesPerSlice} pieces do not fit the files of the .torrent";
+            : $"the catalogue entry's slices of {entry.PiecesPerSlice} pieces do not fit the files of the .torrent";
     }
 
     /// <summary>Describes how the manifest differs from the entry or .torrent, or returns null if it matches.</summary>
     public static string? Validate(Entry entry, Metainfo metainfo, Manifest manifest) =>
         manifest.Hash == entry.ManifestHash
             ? Validate(entry, metainfo) ?? manifest.FindMismatch(metainfo)
-            : $"the manifest has the hash {manifest.Hash}, but the entry has {entry.ManifestHash}";
+            : $"the manifest has the hash {manifest.Hash}, but the catalogue has {entry.ManifestHash}";
 }

@@ -12,9 +12,9 @@ namespace WeightSwarm.Core.Content.Models;
 internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
-    /// Selects the catalogue entry that applies to a model; null if none is active and within its author's size budget.
-    /// The network founder's entry or withdrawal overrides all others. Other authors can withdraw only their own
-    /// entries. Curators' aliases are combined, each within its author's scope.
+    /// Selects the catalogue entry that applies to a model; null if all are withdrawn or exceed their authors' size
+    /// quotas. The network founder's entry or withdrawal overrides all others. Other authors can withdraw only their
+    /// own entries. Their aliases for the model are merged, keeping only names that each author is allowed to use.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetChecker curation,

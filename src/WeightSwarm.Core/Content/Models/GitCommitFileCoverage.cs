@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>Whether a catalogue entry covers all of a Git commit's files or only some.</summary>
 public enum GitCommitFileCoverage
 {
-    /// <summary>Nothing was recorded: the revision is not a commit, or version 0.1 wrote the entry.</summary>
+    /// <summary>Not recorded: the revision is not a Git commit, or version 0.1 wrote the catalogue entry.</summary>
     Unknown,
     /// <summary>Every file of the commit, except junk and secrets.</summary>
     Commit,

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// An immutable, parsed SPDX expression (ISO/IEC 5962 annex D), used to test whether every way of using a model falls
-/// under a pattern. With AND all licences apply, with OR any one may be chosen, and AND binds tighter.
+/// An immutable, parsed SPDX licence expression (ISO/IEC 5962 annex D), used to test whether a model's users are always
+/// bound by a given licence. With AND all licences apply, with OR any one may be chosen, and AND binds tighter.
 /// </summary>
 internal sealed class LicenceExpression
 {
@@ -28,8 +28,9 @@ internal sealed class LicenceExpression
     }
 
     /// <summary>
-    /// Whether every way of using the model involves a licence matching the pattern (lower case, with <c>*</c> and
-    /// <c>?</c>). For an invalid expression, whether any identifier matches.
+    /// Whether a licence that matches the pattern applies whichever OR alternatives the user chooses. The pattern is in
+    /// lower case, with <c>*</c> and <c>?</c> wildcards. For an invalid expression, returns whether any identifier
+    /// matches.
     /// </summary>
     public bool RequiresLicence(string pattern)
     {

@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>Recognises a licence from its text. Prefers no result to one that may be wrong.</summary>
 public static class LicenceTextDetector
 {
-    /// <summary>Number of leading bytes needed.</summary>
+    /// <summary>Number of bytes to read from the start of a licence file to identify the licence.</summary>
     public const int MaxBytes = 64 << 10;
 
     private const string Mit = "MIT", MitGrant = "Permission is hereby granted, free of charge, to any person";

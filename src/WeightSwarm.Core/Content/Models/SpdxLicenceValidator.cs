@@ -93,7 +93,10 @@ public static class SpdxLicenceValidator
             id => NameSuggestions.ComputeDistance(wanted, Normalise(id)));
     }
 
-    /// <summary>Whether an identifier has the version that was typed: "llama5" is not a typo for llama3.</summary>
+    /// <summary>
+    /// Whether a licence identifier has the version number that the user typed, so that it can be suggested as a
+    /// correction. For example, "llama5" is not a typo for llama3.
+    /// </summary>
     private static bool HasSameVersion(string identifier, string word)
     {
         var wanted = GetVersion(word);

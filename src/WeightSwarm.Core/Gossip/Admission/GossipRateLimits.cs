@@ -12,7 +12,7 @@ internal sealed record GossipRateLimits
 {
     /// <summary>Maximum size of a gossip frame, in bytes.</summary>
     public const int FrameBytes = 64 * 1024;
-    /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
+    /// <summary>Maximum size in bytes of a frame that carries model metadata or proofs of possession.</summary>
     public const int BulkFrameBytes = 256 * 1024;
     public const int BytesPerRequestedRecord = 2048;
     public const int MaxOutstanding = 16 * ReconcileLimits.MaxPushPerStep;
@@ -25,7 +25,10 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate NonNeighbourRecords { get; init; }
     /// <summary>Rate limit for the total size of received records, in bytes.</summary>
     public required TokenBucketRate RecordBytes { get; init; }
-    /// <summary>Rate limit for announced record ids and for prune messages, which are about as frequent.</summary>
+    /// <summary>
+    /// Rate limit for the record ids that a peer announces. It also covers Plumtree prune messages, which are about as
+    /// frequent.
+    /// </summary>
     public required TokenBucketRate Announced { get; init; }
     public required TokenBucketRate Requested { get; init; }
     public required TokenBucketRate Reconciled { get; init; }
@@ -33,15 +36,23 @@ internal sealed record GossipRateLimits
     /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
     /// </summary>
     public required TokenBucketRate ReconciledBuckets { get; init; }
-    /// <summary>Rate limit for content and proof requests.</summary>
+    /// <summary>
+    /// Rate limit for a peer's requests for model metadata, proofs of possession, reverse connections and tunnels.
+    /// </summary>
     public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
-    /// <summary>Rate limit for records that a peer announces but never sends (they may be superseded).</summary>
+    /// <summary>
+    /// Limits how often a peer may announce a record and then not send it. Some of this is normal, because the record
+    /// may have been superseded.
+    /// </summary>
     public required TokenBucketRate Promises { get; init; }
-    /// <summary>Rate limit per author for bulk record kinds: one record per model, model slice or node.</summary>
+    /// <summary>
+    /// Rate limit per author for high-volume record kinds, of which an author publishes one for each model, model slice
+    /// or node.
+    /// </summary>
     public required TokenBucketRate WideKind { get; init; }
-    /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
+    /// <summary>Rate limit per author for low-volume record kinds, such as a node's description of itself.</summary>
     public required TokenBucketRate NarrowKind { get; init; }
     /// <summary>
     /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each

@@ -33,7 +33,7 @@ internal sealed class PeerScore
         : points <= IgnoredAt ? PeerRestrictionLevel.Ignored
         : points <= UnlinkedAt ? PeerRestrictionLevel.Unlinked : PeerRestrictionLevel.Normal;
 
-    /// <summary>Whether a single violation of this kind ends the stream.</summary>
+    /// <summary>Whether a single protocol violation of this kind is enough to close the peer's gossip stream.</summary>
     public static bool IsInvalid(ProtocolViolation violation) =>
         violation is ProtocolViolation.Malformed or ProtocolViolation.BadSignature or ProtocolViolation.Oversized
         or ProtocolViolation.OutOfTurn

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Pushes the records that a peer requested or lacks, and requests those that this node lacks. A peer rejects a record
-/// whose own lease has expired unless it has the lease renewal, so the renewal is sent first, once for all records that
-/// it covers.
+/// Sends a peer the records that it requested or lacks, and requests those that this node lacks. Peers reject a record
+/// past its original expiry unless they have the renewal that extends it. Each such renewal is therefore sent once,
+/// before the records that it extends.
 /// </summary>
 internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector outbox)
 {
@@ -25,7 +25,9 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         }
     }
 
-    /// <summary>Forgets the lease renewals sent to a peer, once all the records it requested are pushed.</summary>
+    /// <summary>
+    /// Clears the list of record renewals sent to a peer. Called once all the records that it requested have been sent.
+    /// </summary>
     public static void ResetSentRenewals(Session session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
@@ -60,7 +62,10 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         }
     }
 
-    /// <summary>Whether a requested lease renewal has already been sent, before the records that it renews.</summary>
+    /// <summary>
+    /// Whether a renewal record that the peer requests can be skipped, because it was already sent along with the
+    /// records whose expiry it extends. True only for the first request.
+    /// </summary>
     private static bool WasSentAhead(Session session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;

@@ -7,14 +7,17 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated request that a node prove its progress in fetching a model slice. The nonce selects one Merkle leaf from
-/// <paramref name="Parts"/>, a non-empty set of parts that the node has reported as downloaded but not yet proven.
+/// A validated request that a node prove its progress in downloading a model slice. <paramref name="Parts"/> is a
+/// non-empty set of the slice's parts that the node has reported as downloaded but not yet proven. The nonce selects
+/// one block (Merkle leaf) in them, which the node must prove it has.
 /// </summary>
 public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {
     internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
-    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
+    /// <summary>
+    /// Encodes the challenge. Older versions read it as a possession challenge for zero blocks, and do not answer.
+    /// </summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -22,7 +25,9 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
         return message;
     }
 
-    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
+    /// <summary>
+    /// Decodes a download progress challenge; null if a field is invalid or it is another kind of challenge.
+    /// </summary>
     public static FetchProgressChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
         message.Parts.Length is >= 1 and <= SliceProgressMap.MaxBytes &&
@@ -30,7 +35,10 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
             ? new FetchProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
-    /// <summary>Returns the Merkle leaf that the challenge asks for; null if its parts have no leaves.</summary>
+    /// <summary>
+    /// Returns the Merkle leaf (16 KiB block) that the challenged node must prove it has; null if the challenged parts
+    /// of the slice contain no file data.
+    /// </summary>
     public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
         ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
@@ -40,7 +48,10 @@ public static class FetchProgressAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
 
-    /// <summary>Creates a signed answer. An answer with the state <c>Held</c> must include a Merkle proof.</summary>
+    /// <summary>
+    /// Creates a signed answer to a download progress challenge. If its state is <c>Held</c> (the node has the data),
+    /// it must include a Merkle proof.
+    /// </summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, FetchProgressChallenge challenge, V1.AnswerState state,
         MerkleLeafProof? proof)
@@ -75,7 +86,7 @@ public static class FetchProgressAnswer
     {
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
         if (challenge.SelectLeaf(layout) is not { } leaf)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the slice has no such parts");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the challenged parts have no data");
         var fault = PossessionProof.FindFault(
             layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
         return fault is null

@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated possession challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by
-/// the nonce.
+/// A validated request that a node prove it stores a model slice. The nonce selects the blocks (Merkle leaves) to
+/// prove, from 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> of them.
 /// </summary>
 public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, int Leaves)
 {
@@ -22,7 +22,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
         return message;
     }
 
-    /// <summary>Decodes a challenge; null if it is out of limits.</summary>
+    /// <summary>Decodes a challenge to prove possession of a model slice; null if a field is invalid.</summary>
     public static PossessionChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head
         && message.Leaves is >= 1 and <= ChallengeLeafSelector.MaxLeaves
@@ -41,7 +41,7 @@ public static class PossessionChallengeAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/answer/1\0"u8;
 
-    /// <summary>Creates a signed answer.</summary>
+    /// <summary>Creates a signed answer to a challenge to prove possession of a model slice.</summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, PossessionChallenge challenge, V1.AnswerState state,
         IReadOnlyList<MerkleLeafProof> proofs, long ticketMs)

@@ -9,7 +9,7 @@ public enum RecordKind
     Charter = 1,
     /// <summary>A model's catalogue entry, signed by a key that is allowed to add models.</summary>
     Entry = 2,
-    /// <summary>A node's addresses, space and labels.</summary>
+    /// <summary>A node's addresses, disk space and failure domain labels (owner and location).</summary>
     Node = 3,
     /// <summary>The slices of one model that a node holds.</summary>
     Holding = 4,
@@ -25,7 +25,9 @@ public enum RecordKind
     Proposal = 9,
     /// <summary>A rejection of a request to add a model to the catalogue.</summary>
     Refusal = 10,
-    /// <summary>Extends the expiry of a node's own record and model slice lists without resending them.</summary>
+    /// <summary>
+    /// Extends the expiry of the records that describe a node and list its stored slices, without resending them.
+    /// </summary>
     Renewal = 11,
     /// <summary>The state of a model's source URL, as checked by a node that holds the model.</summary>
     OriginReport = 12,

@@ -77,13 +77,13 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
 
-    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
+    /// <summary>The slices that the space just freed by deleting other replicas is meant for; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
 
     /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
     public ReadThroughCache Cache { get; } = new(outbox);
 
-    /// <summary>The bytes of cached slices that can be evicted for the planner's fetches.</summary>
+    /// <summary>Bytes of model slices that are only cached, and can be evicted to make space for replicas.</summary>
     public long SpareCacheBytes { get; set; }
 
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
@@ -101,7 +101,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
-    /// <summary>Models that are stored, in the trash, being fetched, pinned or possibly left by the last run.</summary>
+    /// <summary>Models that are stored, trashed, pinned, downloading or possibly left from before a restart.</summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
         .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model)).Concat(Pinned).Concat(Cache.Stored.Keys);
@@ -121,7 +121,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         foreach (var model in models) Promote(model);
     }
 
-    /// <summary>Converts a model's cached slices (null for all), even those still downloading, to replicas.</summary>
+    /// <summary>Turns a model's cached slices (all, if null) into replicas, even those still downloading.</summary>
     public void Promote(Hash256 model, IEnumerable<int>? slices = null)
     {
         var stored = slices is null ? Cache.Unmark(model) : Cache.Unmark(model, slices);
@@ -161,7 +161,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
-    /// <summary>Sets the model slices whose space the owner wants back. Peers are asked to replace them.</summary>
+    /// <summary>Sets the slices whose disk space the owner is reclaiming. Peers are asked to replace them.</summary>
     public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
@@ -203,7 +203,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Starts fetching a model slice for a local program, unless this node refuses the model.</summary>
+    /// <summary>Starts fetching a model slice for a local program, unless the owner's rules block the model.</summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is not null) return;
@@ -275,8 +275,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public long PlanDueMs => _nextPassMs;
 
     /// <summary>
-    /// Returns the monotonic time at which the next record must be published. While model slices from the last run are
-    /// still being loaded, ignores records that must wait for that load.
+    /// Returns the monotonic time at which this node must next publish its stored slices or its download progress.
+    /// During startup, ignores models whose slices are still being loaded from disk.
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, bool isRecovering, Instant now)
     {
@@ -335,9 +335,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Registers the list of a model's stored slices that was published before the last restart, so that it is replaced
-    /// even if nothing is stored now. Slices that are still unavailable keep their original
-    /// <paramref name="awaySinceMs"/>.
+    /// Records that this node had announced storing slices of a model before it restarted, so that the announcement is
+    /// updated even if none remain. <paramref name="awaySinceMs"/> is when slices became unavailable, and is kept for
+    /// those that still are.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -348,21 +348,24 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Republishes this node's model slice lists next tick, as peers have newer records from it.</summary>
+    /// <summary>Republishes this node's lists of stored slices on the next tick, to replace peers' versions.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>Monotonic time of the oldest list of stored model slices published since startup.</summary>
+    /// <summary>
+    /// When (monotonic) this node published the oldest of its current per-model lists of stored slices. Ignores lists
+    /// from before the last restart.
+    /// </summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> current records that list the model slices on this node. Once startup
-    /// loading has finished, records from before this run are marked for republishing instead, since another node may
-    /// have used this node's key.
+    /// Returns up to <paramref name="max"/> of this node's published lists of stored slices, so that their expiry can
+    /// be extended. Lists from before the restart are returned only during startup. After that they are republished
+    /// instead, since another node may have signed them with this node's key.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {
@@ -386,8 +389,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     /// <summary>
-    /// Whether to publish a fetch's progress: after every 10 %, or after any progress once half of the shortest
-    /// lifetime of a fetch announcement has passed.
+    /// Whether to publish a download's progress again. It is published after every 10 %. Smaller progress is published
+    /// once the last announcement is halfway to its earliest possible expiry.
     /// </summary>
     private static bool IsWorthPublishing(ActiveSliceFetch fetch, TimingProfile timings, Instant now)
     {

@@ -30,7 +30,7 @@ internal static class FailureDomainWarnings
         return
         [
             $"All nodes of this network share a home, a provider or an owner: {CountAsOne}. {Invite}",
-            "To try it out in a single home, the founder can make each machine count: `weightswarm network set " +
+            "To test in one home, the founder can make each machine's copy count: `weightswarm network set " +
             "--domains node`",
         ];
     }

@@ -44,7 +44,10 @@ internal sealed class RestoreHandler(
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
-    /// <summary>Serves a <see cref="StreamingRestoreClient"/>.</summary>
+    /// <summary>
+    /// Streams a model's metadata and pieces to the CLI (<see cref="StreamingRestoreClient"/>), which writes the
+    /// restored files.
+    /// </summary>
     public async Task TransferAsync(
         IAsyncStreamReader<TransferRequest> requests, IServerStreamWriter<TransferEvent> responseStream,
         CancellationToken cancellation)

@@ -8,12 +8,13 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ScrubStatusMapper
 {
     /// <summary>
-    /// Maps the verification state of each model with stored, possibly corrupt or under-repair parts.
+    /// Returns the scrub status of every model that has slices on this node, including slices that may be corrupt or
+    /// are under repair.
     /// </summary>
     public static IEnumerable<ModelReadInfo> MapAll(IStoredModelSource models, ScrubProgressTracker scrub) =>
         Map(models.List(), scrub, only: null);
 
-    /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
+    /// <summary>Returns one model's scrub status; null if this node stores none of it.</summary>
     public static ModelReadInfo? Map(IStoredModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
         Map(models.List().Where(stored => stored.Key.Model == model), scrub, model).FirstOrDefault();
 
@@ -42,7 +43,9 @@ internal static class ScrubStatusMapper
         public long? OldestMs { get; set; }
     }
 
-    /// <summary>Combines the figures of two folders of one model.</summary>
+    /// <summary>
+    /// Merges the scrub status of two folders of one model, adding up the slice counts and keeping the older read time.
+    /// </summary>
     private static ModelReadInfo Combine(ModelReadInfo one, ModelReadInfo other) => new(one)
     {
         Slices = one.Slices + other.Slices,

@@ -42,7 +42,10 @@ internal sealed class StopSharingHandler(
         return reply;
     }
 
-    /// <summary>Returns the rule that unsharing this model or another revision of it added; null if none.</summary>
+    /// <summary>
+    /// Returns the number of the blocking rule that <c>unshare</c> added for this model or another revision of it; null
+    /// if there is none.
+    /// </summary>
     public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
         ?? consent.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
 
@@ -92,7 +95,8 @@ internal sealed class StopSharingHandler(
     }
 
     /// <summary>
-    /// Whether donated folders may contain more of the model than the database lists, as after <c>--take-over</c>.
+    /// Whether donated folders may contain slices of the model that the database does not list, for example after
+    /// adopting another node's folder with <c>--take-over</c>.
     /// </summary>
     private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>

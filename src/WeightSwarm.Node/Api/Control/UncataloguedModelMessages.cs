@@ -8,9 +8,9 @@ public static class UncataloguedModelMessages
     /// <summary>Explains why a model is not in the catalogue, without a final full stop; empty if it is.</summary>
     public static string Explain(ModelInfo model) => model.State switch
     {
-        "withdrawn" when model.Seeded => "withdrawn by its curator: still shared, but no new copies are made",
+        "withdrawn" when model.Seeded => "withdrawn by whoever added it: still shared, but no new copies are made",
         "withdrawn" => "withdrawn by the founder: kept here, but not shared",
-        "proposed" => "proposed: shared, but no copies are made unless a curator accepts it",
+        "proposed" => "proposed: shared, but no copies are made unless it is accepted into the catalogue",
         "local" => "local: kept here, but not shared; `weightswarm network offer MODEL` offers it to the network",
         _ => "",
     };

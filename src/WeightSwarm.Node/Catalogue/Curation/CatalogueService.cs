@@ -125,7 +125,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         if (!isFounder && !authors.Contains(key.Author.Id))
             throw new ControlException(
                 CommandExitCode.Refused, "not-yours",
-                $"{entry.Model} was catalogued by another curator: only that curator or the founder can withdraw it");
+                $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         await WriteAsync(key, entry with { Active = false }, cancellation);
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
@@ -145,7 +145,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new ControlException(
             CommandExitCode.Refused, "over-budget",
-            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this curator has already used " +
+            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this node has already catalogued " +
             $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
             "for a larger budget, or withdraw a model");
     }

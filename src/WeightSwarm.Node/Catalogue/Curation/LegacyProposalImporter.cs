@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Imports the model proposals that older versions left in the database, including expired ones, into the queue of
-/// models to be catalogued. Must start before the protocol state machine, which drops expired records.
+/// Migrates the requests to add models that older versions left in the database, including expired ones, into the queue
+/// of models to be catalogued. Must start before the protocol state machine, which drops expired records.
 /// </summary>
 internal sealed class LegacyProposalImporter(NodeStore store, NodeKey key) : IHostedService
 {

@@ -49,8 +49,9 @@ internal sealed class ModelAliasRecorder(
     }
 
     /// <summary>
-    /// Whether the branches and tags of a commit with the same files may be recorded on a catalogue entry. They would
-    /// also resolve to the other entries of that entry's commit, whose files may differ between the two commits.
+    /// Whether a commit's branch and tag names may point to a catalogue entry that has the same files. False if the
+    /// entry is one of several that each cover part of a different commit. The names would then also resolve to those
+    /// other entries, whose files may differ between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
         entry.Extent == GitCommitFileCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
@@ -59,7 +60,10 @@ internal sealed class ModelAliasRecorder(
     private static string FormatNote(string name) =>
         $"the name {name} was not recorded: only the founder or the curator who added the model can do that";
 
-    /// <summary>Returns whether any alias is new, and a name (if any) that does not resolve to the entry yet.</summary>
+    /// <summary>
+    /// Compares aliases (branches, tags, former names) with those of a catalogue entry. Returns whether any is new, and
+    /// one name that does not resolve to the model yet, if there is one.
+    /// </summary>
     private static (bool IsNew, string? Unknown) Compare(SwarmCore core, Entry entry, ModelAliases seen)
     {
         if (core.View?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);

@@ -3,12 +3,15 @@ using System.Text.Json.Nodes;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Adds the upstream hub's other GGUF quantisations to the listing of a model without a Git commit.</summary>
+/// <summary>
+/// Extends the file list that this node serves for a model with the other GGUF quantisations available upstream, such
+/// as on Hugging Face. Used for models whose Git commit is unknown.
+/// </summary>
 internal static class GgufListingMerger
 {
     /// <summary>
-    /// Returns the node's listing followed by the hub's other GGUF files. Returns null unless the hub has one of the
-    /// node's files, because a stranger's repository may have the same name as a model added from a folder.
+    /// Returns this node's file list for a model, followed by the other GGUF files in the upstream repository. Returns
+    /// null if the two have no GGUF file in common, because an unrelated repository may have the same name.
     /// </summary>
     public static JsonArray? Merge(ServedModelRevision revision, Action<Utf8JsonWriter> writeOwn, JsonArray hub)
     {

@@ -38,7 +38,10 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
         return _current.Value.Bytes.AsMemory(0, (int)file.Content.Metainfo.GetPieceBytes(piece));
     }
 
-    /// <summary>Returns the current buffer to the pool. Those of unfinished reads are garbage collected.</summary>
+    /// <summary>
+    /// Returns the current piece's buffer to the pool. The buffers of unfinished reads are left to the garbage
+    /// collector.
+    /// </summary>
     public void Dispose() => ReturnCurrent();
 
     private void Fill(LocalReplica replica, int piece)

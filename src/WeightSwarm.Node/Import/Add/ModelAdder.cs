@@ -68,8 +68,8 @@ internal sealed record AddModelRequest(
 }
 
 /// <summary>
-/// The result of an <c>add</c>: the entry, whether the same content was already catalogued, notes for the owner, and
-/// the model's files.
+/// The result of an <c>add</c>: the model's catalogue entry, whether the same content was already catalogued, notes for
+/// the owner, and the model's files.
 /// </summary>
 internal sealed record AddModelResult(
     Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
@@ -80,13 +80,16 @@ internal sealed record AddModelResult(
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }
 
-    /// <summary>Whether the entry still needs approval by a curator (a key allowed to add models).</summary>
+    /// <summary>
+    /// Whether the model still needs approval by a node that is allowed to add models to the catalogue.
+    /// </summary>
     public bool Proposed { get; init; }
 }
 
 /// <summary>
-/// Hashes a user's model files and seeds them in place; the BitTorrent engine does not rehash them. The model joins a
-/// matching catalogue entry or becomes a new one, which is only proposed if this node may not add models.
+/// Hashes a user's model files and seeds them in place; the BitTorrent engine does not rehash them. Files that match a
+/// catalogued model become a replica of it. Otherwise a new catalogue entry is published, or submitted for approval if
+/// this node may not add models.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
@@ -153,8 +156,8 @@ internal sealed class ModelAdder(
     }
 
     /// <summary>
-    /// Tries to match the folder to a catalogued model by also using files that the scan skipped, and shares it as that
-    /// model. Returns null if nothing matches.
+    /// Checks whether the folder matches a catalogued model once normally ignored files are included. If so, seeds the
+    /// folder as that model; otherwise returns null.
     /// </summary>
     private async Task<AddModelResult?> TryJoinWithSpareFilesAsync(PendingModelAdd add, CancellationToken cancellation)
     {
@@ -169,7 +172,9 @@ internal sealed class ModelAdder(
         return CreateExistingOutcome(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
     }
 
-    /// <summary>Rejects, before hashing, a folder that matches no entry and cannot become a new model.</summary>
+    /// <summary>
+    /// Checks, before hashing, that a folder that matches no catalogued model may be added as a new one. Throws if not.
+    /// </summary>
     private async Task CheckNewModelAsync(
         PendingModelAdd add, bool mayAdd, CatalogueSigningKey? key, CancellationToken cancellation)
     {
@@ -214,7 +219,9 @@ internal sealed class ModelAdder(
         return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
     }
 
-    /// <summary>Records the model's branches, tags and other names on the existing entry with the same files.</summary>
+    /// <summary>
+    /// Adds the model's branches, tags and other names to the catalogue entry that has the same files.
+    /// </summary>
     private async Task<Entry> RecordAliasesAsync(PendingModelAdd add, Entry entry, CancellationToken cancellation)
     {
         var (request, aliases) = (add.Request, GetAliases(add));
@@ -228,7 +235,10 @@ internal sealed class ModelAdder(
             ? await _aliases.RecordSameFilesAsync(entry, hub.Commit, seen, cancellation) : entry;
     }
 
-    /// <summary>Adds a new model to the catalogue with <paramref name="key"/>; without a key, proposes it.</summary>
+    /// <summary>
+    /// Adds a new model to the catalogue, signed with <paramref name="key"/>. Without a key, submits it for approval by
+    /// a node that may add models.
+    /// </summary>
     private async Task<AddModelResult> PublishAsync(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult facts, HashedModel model,
         CancellationToken cancellation)
@@ -244,7 +254,7 @@ internal sealed class ModelAdder(
         entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
-                .Select(other => $"the former name {other} is ignored: it is outside this curator's scope"));
+                .Select(other => $"the former name {other} is ignored: this node may not add models by that name"));
         if (extent == GitCommitFileCoverage.Unconfirmed)
             notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
@@ -294,7 +304,10 @@ internal sealed class ModelAdder(
         return previews;
     }
 
-    /// <summary>Checks a new model's licence and the proposal limit before it is downloaded.</summary>
+    /// <summary>
+    /// Checks, before downloading a new model, that it has a licence. If this node needs approval to add the model,
+    /// also checks that it does not have too many models awaiting approval.
+    /// </summary>
     /// <exception cref="ControlException">There is no network or no licence, or the proposal limit is
     /// reached.</exception>
     internal async Task CheckNewAsync(
@@ -399,8 +412,8 @@ internal sealed class ModelAdder(
             : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
     /// <summary>
-    /// Adds a new model to the catalogue or proposes it. Starts seeding first, so that no node looks for data that is
-    /// not yet available.
+    /// Adds a new model to the catalogue, or submits it for approval if there is no signing key. Starts seeding first,
+    /// so that no node looks for data that is not yet available.
     /// </summary>
     private async Task CatalogueAsync(
         CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,

@@ -27,7 +27,10 @@ internal static class CatalogueSubmissionSelector
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 
-    /// <summary>Returns the models, marked private or withdrawn as they will be after leaving the network.</summary>
+    /// <summary>
+    /// Returns the local models with the sharing restrictions that they will have once this node leaves its network.
+    /// Models from a private network are marked private, and those removed from its catalogue are marked withdrawn.
+    /// </summary>
     public static IReadOnlyList<CatalogueSubmissionCandidate> ApplyDeparture(
         IReadOnlyList<CatalogueSubmissionCandidate> models, SwarmCore? core)
     {
@@ -53,7 +56,10 @@ internal static class CatalogueSubmissionSelector
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
-    /// <summary>Returns the catalogue entries of the models that the owner's choice of "all" includes.</summary>
+    /// <summary>
+    /// Returns the catalogue entries to submit if the owner chose to submit all local models. Skips withdrawn and
+    /// unshared models and, unless requested, those from a private network.
+    /// </summary>
     public static IEnumerable<Entry> SelectAll(
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
@@ -81,8 +87,8 @@ internal static class CatalogueSubmissionSelector
         {
             { IsUnshared: true } => throw new ControlException(
                 CommandExitCode.Refused, "unshared",
-                $"{found[0].Model} was unshared; find its rule with `weightswarm declined`, and remove that with "
-                    + "`weightswarm accept N`"),
+                $"{found[0].Model} was unshared, so a rule blocks it; find the rule's number with "
+                    + "`weightswarm declined`, and remove it with `weightswarm accept N`"),
             { Slices: 0 } => throw new ControlException(
                 CommandExitCode.Incomplete, "not-held",
                 $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),

@@ -40,7 +40,10 @@ internal sealed partial class DiagnosticMonitor(
         }
     }
 
-    /// <summary>Waits a minute, or a second in a demo network, even one joined during the wait.</summary>
+    /// <summary>
+    /// Waits until the next check for problems: a minute, or a second in a demo network. Joining a demo network
+    /// shortens a wait in progress.
+    /// </summary>
     private async Task WaitForNextCheckAsync(CancellationToken stopping)
     {
         var (started, version, timings) = (clock.Now, -1L, TimingProfile.Real);

@@ -19,7 +19,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
-                $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is " +
+                $"{(ahead < 0 ? "ahead of" : "behind")} its peers' clocks; they ignore its copies until it is " +
                 "corrected",
                 $"Turn on time synchronisation{Container.OnHost}: `sudo timedatectl set-ntp true`. The node then " +
                 "recovers automatically. If this machine's clock is correct, the owners of those peers must fix " +
@@ -35,7 +35,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",
                 "Another node is running with this node's key; neither takes new copies until one of them stops",
-                "Stop one of the two and give it its own state folder");
+                "Stop one of the two nodes that share this key, and give it its own state folder");
         if (core.DegradedReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.MachineBusy, "", "This machine is busy, or its network is slow: copying is paused",

@@ -75,7 +75,10 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
             : new UpstreamProbeResult(DownloadOriginState.Moved, current.Name);
     }
 
-    /// <summary>Classifies a model that is gated on Hugging Face: changed only if known to have been public.</summary>
+    /// <summary>
+    /// Returns the result for a model that Hugging Face serves only to approved users (a gated model). This is reported
+    /// as a change only if the model is known to have been public before.
+    /// </summary>
     private static UpstreamProbeResult JudgeGated(ModelReplicationSnapshot model) => !WasPublic(model)
         ? new(DownloadOriginState.There, UpstreamCheckResult.AlwaysGated)
         : new(DownloadOriginState.Gated, model.Entry.Origin.Length > 0 ? "" : UpstreamCheckResult.WasPublic);

@@ -46,8 +46,8 @@ internal sealed class HuggingFaceClient : IDisposable
     public int MaxAttempts { get; init; } = 5;
 
     /// <summary>
-    /// Waits out a rate limit of the given length; the request is then repeated, without counting as an attempt. If
-    /// null, a rate limit is treated like any other failure.
+    /// A callback that waits for the given time when the server rate-limits a request. The request is then repeated
+    /// without counting as an attempt. If null, a rate limit is treated like any other failure.
     /// </summary>
     public Func<TimeSpan, CancellationToken, Task>? WaitForRateLimit { get; init; }
 
@@ -59,7 +59,7 @@ internal sealed class HuggingFaceClient : IDisposable
         new(CreateRouter(hub, options));
 
     /// <summary>
-    /// Creates the router for a model server that the owner chose, which uses the owner's proxy. Hugging Face is
+    /// Creates the HTTP connector for a model server that the owner chose. It uses the owner's proxy. Hugging Face is
     /// restricted to public addresses; another server may be at any address that the daemon can use.
     /// </summary>
     public static OutboundHttpConnector CreateRouter(HuggingFaceServerUrl hub, DaemonOptions options)

@@ -32,7 +32,7 @@ internal sealed class ModelDiskLayout
         _withPieces = [.. all.Where(file => file.Pieces > 0)];
     }
 
-    /// <summary>Every file, in the torrent's order.</summary>
+    /// <summary>Every file on disk, in the order in which the torrent lists the files.</summary>
     public ImmutableArray<ModelDiskFile> All { get; }
 
     /// <summary>Torrent pieces per model slice, at which files are split on disk; 0 if stored whole.</summary>

@@ -67,14 +67,14 @@ internal sealed class BandwidthLimiter : IDisposable
         return ApplyAsync(cancellation);
     }
 
-    /// <summary>Makes a torrent engine share the rate limits with the others until the result is disposed of.</summary>
+    /// <summary>Gives a torrent engine a share of the node's bandwidth limits until the result is disposed.</summary>
     public Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation) =>
         JoinAsync(new TorrentBandwidthConsumer(engine), cancellation);
 
     /// <summary>
-    /// Makes a consumer share the rate limits with the others, and counts its traffic, until the result is disposed of.
-    /// Disposal reads the consumer's byte counts a last time, so it must come before the consumer is closed. A
-    /// consumer that joins again must be the same object, or its earlier traffic is counted twice.
+    /// Gives a consumer a share of the node's bandwidth limits and counts its traffic, until the result is disposed.
+    /// Dispose the result before closing the consumer, because that reads its byte counts a last time. A consumer that
+    /// joins again must be the same object, or its earlier traffic is counted twice.
     /// </summary>
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
@@ -132,8 +132,8 @@ internal sealed class BandwidthLimiter : IDisposable
     }
 
     /// <summary>
-    /// Waits until the rate limits and the monthly total are due for an update: at most 1 s if consumers share the
-    /// limits or the monthly cap is near.
+    /// Waits until it is time to reapply the rate limits and update the monthly traffic total. The wait is at most 1 s
+    /// if several consumers share the bandwidth or the monthly cap is near.
     /// </summary>
     internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
@@ -195,7 +195,10 @@ internal sealed class BandwidthLimiter : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>The part of a consumer's byte counts that is already in the monthly total. Thread-safe.</summary>
+    /// <summary>
+    /// Remembers how many of a bandwidth consumer's bytes have been added to the monthly traffic total, so that none is
+    /// counted twice. Thread-safe.
+    /// </summary>
     private sealed class RecordedTrafficTotals(MonthlyTrafficCounter monthly)
     {
         private readonly Lock _lock = new();
@@ -222,7 +225,10 @@ internal sealed class BandwidthLimiter : IDisposable
         public long UpRate { get; private set; }
         public long DownRate { get; private set; }
 
-        /// <summary>Adds new traffic to the monthly total, and returns the byte counts; null once closed.</summary>
+        /// <summary>
+        /// Adds this bandwidth consumer's new traffic to the monthly total, and returns its total bytes sent and
+        /// received. Returns null if the consumer has been disposed.
+        /// </summary>
         public async Task<(long Up, long Down)?> CountAsync(CancellationToken cancellation)
         {
             try

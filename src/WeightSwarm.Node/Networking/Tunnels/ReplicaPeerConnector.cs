@@ -32,7 +32,10 @@ internal sealed class ReplicaPeerConnector(
     private readonly Lock _lock = new();
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
 
-    /// <summary>Advances a download's connections. Call it about once a second while pieces are wanted.</summary>
+    /// <summary>
+    /// Takes the next step in connecting a download to the nodes that store the model. Call it about once a second
+    /// until the download is complete.
+    /// </summary>
     /// <param name="engine">The engine that downloads.</param>
     /// <param name="key">The torrent's key in that engine.</param>
     /// <param name="model">The model's id.</param>

@@ -22,7 +22,7 @@ internal sealed class TunnelTransport(
 
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(4);
 
-    /// <summary>The slots for tunnels that end at this node, whichever side opened them.</summary>
+    /// <summary>Limits the number of open tunnels that end at this node, whichever side opened them.</summary>
     public TunnelQuota Quota { get; } =
         new(FileDescriptorBudget.Current.Tunnels, Math.Max(2, FileDescriptorBudget.Current.Tunnels / 8));
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <param name="NoFollow">O_NOFOLLOW: fail if the path is a symbolic link.</param>
 internal sealed record LinuxOpenFlags(int Direct, int Folder, int NoFollow)
 {
-    /// <summary>O_CLOEXEC, O_NONBLOCK and O_PATH, which are the same on both architectures.</summary>
+    /// <summary>O_CLOEXEC, O_NONBLOCK and O_PATH, which have the same values on ARM and x86.</summary>
     public const int CloseOnExec = 0x80000, NonBlocking = 0x800, PathOnly = 0x200000;
 
     public static LinuxOpenFlags Current { get; } = ForArchitecture(RuntimeInformation.ProcessArchitecture);

@@ -110,8 +110,8 @@ internal sealed class ScrubStateStore
     });
 
     /// <summary>
-    /// Atomically marks every verified or trashed slice in a donated folder as suspect, and flags its models to be
-    /// scanned. Trash is included because it may be the last copy by now; it is no longer due for deletion.
+    /// Atomically marks every slice in a donated folder as needing re-verification, and flags its models to be scanned.
+    /// Slices in the trash are included and their deletion is cancelled, because they may be the last copy by now.
     /// </summary>
     public void MarkAllSuspect(Guid donation) => _database.Write(session =>
     {
@@ -130,8 +130,9 @@ internal sealed class ScrubStateStore
     });
 
     /// <summary>
-    /// Requests an immediate scrub of a donated folder or, if that is null, of the owner's own files of a model. The
-    /// data stays advertised. Does nothing within <paramref name="minIntervalMs"/> of the previous request.
+    /// Requests an immediate scrub of a donated folder. If <paramref name="donation"/> is null, the scrub covers the
+    /// owner's own files of the model instead. The data stays advertised. Does nothing within
+    /// <paramref name="minIntervalMs"/> of the previous request.
     /// </summary>
     public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {

@@ -10,9 +10,9 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class SequenceNumberStore : ISequenceNumberSource
 {
     /// <summary>
-    /// Sequence numbers reserved per disk write. They follow the clock in milliseconds, so there is at most about one
-    /// write per second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten
-    /// minutes.
+    /// How many sequence numbers each disk write reserves. Sequence numbers track the Unix time in milliseconds, so
+    /// this means at most about one write per second. After a crash they are at most about a second ahead of the clock;
+    /// other nodes tolerate ten minutes.
     /// </summary>
     public const int BlockSize = 1024;
 

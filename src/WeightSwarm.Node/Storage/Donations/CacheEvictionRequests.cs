@@ -15,7 +15,10 @@ internal sealed class CacheEvictionRequests(CachedSliceStore store)
     /// <summary>Requests evictions to leave this many bytes free. Callers repeat it until the space is free.</summary>
     public void Request(Guid donation, long bytes) => _requests.Enqueue((donation, bytes));
 
-    /// <summary>Dequeues eviction requests, and returns a swarm core input for each that needs more space.</summary>
+    /// <summary>
+    /// Dequeues the requests to free space in donated folders. Returns a cache eviction event for each request whose
+    /// folder still has too little free space.
+    /// </summary>
     public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
     {
         while (_requests.TryDequeue(out var request))

@@ -23,7 +23,10 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
     // Donations whose counter has been incremented since they appeared or last changed.
     private readonly HashSet<Guid> _upToDate = [];
 
-    /// <summary>Compares an available folder's marker file, as read for its status, with the database.</summary>
+    /// <summary>
+    /// Detects a rollback by comparing the generation counter from a donated folder's marker file with the one in the
+    /// database. The folder must be available.
+    /// </summary>
     public FolderRollbackState Compare(DonatedFolderStatus status)
     {
         var (min, max) = store.GetGenerations(status.Donation.Id);
@@ -31,7 +34,10 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
             : status.Generation > max ? FolderRollbackState.NewerThanDatabase : FolderRollbackState.InStep;
     }
 
-    /// <summary>Saves the marker file's counter as valid. First mark all of the folder's data as unverified.</summary>
+    /// <summary>
+    /// Accepts the generation counter in a donated folder's marker file as valid after a rollback. The caller must
+    /// first mark all of the folder's data as unverified.
+    /// </summary>
     public void Accept(DonatedFolderStatus status)
     {
         var id = status.Donation.Id;
@@ -40,10 +46,15 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
         MarkChanged(id);
     }
 
-    /// <summary>Schedules an increment for the next <see cref="Update"/>.</summary>
+    /// <summary>
+    /// Marks a donated folder as changed, so that the next <see cref="Update"/> increments its generation counter.
+    /// </summary>
     public void MarkChanged(Guid donation) => _upToDate.Remove(donation);
 
-    /// <summary>Increments the counter if it is due. After a failed write, it stays due.</summary>
+    /// <summary>
+    /// Increments a donated folder's generation counter if the folder has appeared or changed since the last increment.
+    /// A failed write is retried on the next call.
+    /// </summary>
     public void Update(DonatedFolderStatus status)
     {
         if (!status.IsWritable) MarkChanged(status.Donation.Id);
@@ -52,7 +63,8 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
     }
 
     /// <summary>
-    /// Increments the counter now, so that an older backup of the database cannot claim deleted data.
+    /// Increments a donated folder's generation counter before data is deleted from it. An older database backup, which
+    /// still lists that data, is then detected as stale if it is restored.
     /// </summary>
     /// <exception cref="IOException">The folder is unavailable, read-only or out of step with the database, so nothing
     /// in it may be deleted.</exception>
@@ -67,7 +79,8 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
     }
 
     /// <summary>
-    /// Returns the error, or null on success. The database accepts both old and new counter values during the write.
+    /// Increments a donated folder's generation counter in its marker file and in the database. While the file is being
+    /// written, both the old and the new value are valid. Returns the error, or null on success.
     /// </summary>
     private Exception? Increment(DonatedFolderStatus status)
     {

@@ -24,11 +24,16 @@ internal sealed partial class ReplicaReconciler(
 
     private readonly Dictionary<Hash256, LastReconciledState> _applied = [];
 
-    /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
+    /// <summary>
+    /// A model's state when it was last checked for loading or unloading, kept to detect changes. Also has the
+    /// monotonic time at which to retry a failure.
+    /// </summary>
     private readonly record struct LastReconciledState(
         ModelCatalogueStatus Listing, Entry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
-    /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
+    /// <summary>
+    /// Loads, seeds or unloads every local model, according to the database and its status in the network's catalogue.
+    /// </summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await UnloadUnprovableAsync(stopping);
@@ -42,7 +47,9 @@ internal sealed partial class ReplicaReconciler(
         }
     }
 
-    /// <summary>Loads, shares or unloads one local model to match the database and the current network.</summary>
+    /// <summary>
+    /// Loads, seeds or unloads one local model, according to the database and its status in the network's catalogue.
+    /// </summary>
     public async Task RunAsync(Hash256 model, CancellationToken stopping)
     {
         if (store.Models.ListIds().Contains(model))
@@ -124,7 +131,9 @@ internal sealed partial class ReplicaReconciler(
             isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>Whether a model is loaded or waiting for an unavailable folder. If neither, it is reloaded.</summary>
+    /// <summary>
+    /// Whether a model is either loaded or known to be in an unavailable folder. Any other model must be loaded again.
+    /// </summary>
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 

@@ -18,9 +18,9 @@ internal sealed partial class DiskHealthMonitor(
     public const int MaxBadPieces = 3;
 
     /// <summary>
-    /// Records a slice's bad pieces (at least one). Returns true if the disk now counts as failing and will be emptied.
-    /// The pieces count only once the whole slice has been read, since until then a replaced file looks like
-    /// corruption.
+    /// Records the bad pieces (at least one) found in a slice. Returns true if the disk is now considered failing, so
+    /// that its data will move to other nodes. Corrupt pieces count against the disk only once the whole slice has been
+    /// read, since until then a replaced file looks like corruption.
     /// </summary>
     public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, TimingProfile timings)
     {
@@ -59,7 +59,10 @@ internal sealed partial class DiskHealthMonitor(
         foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
     }
 
-    /// <summary>Counts how many of one file's bad pieces in a slice are blamed on the disk.</summary>
+    /// <summary>
+    /// Returns how many of a file's corrupt pieces in one slice count as signs of a failing disk. A file that appears
+    /// to have been replaced counts only once.
+    /// </summary>
     private static int CountBadPieces(StoredModelSnapshot model, IEnumerable<BadPiece> inFile, List<DiskFault> today)
     {
         var pieces = inFile.Where(bad => bad.Fault == PieceFault.HashMismatch).ToList();

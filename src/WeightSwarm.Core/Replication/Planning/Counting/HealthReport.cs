@@ -33,7 +33,10 @@ public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
     ModelLossRisk Risk)
 {
-    /// <summary>Number of nodes with a complete, counted copy of the model; at most <see cref="Counted"/>.</summary>
+    /// <summary>
+    /// Number of nodes with a complete copy of the model that counts towards its replica target; at most
+    /// <see cref="Counted"/>.
+    /// </summary>
     public int Whole { get; init; }
 }
 
@@ -92,8 +95,9 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     }
 
     /// <summary>
-    /// Counts the nodes whose replica of every slice counts. Partial holders are left out first, so that they do not
-    /// displace a whole copy in their failure domain.
+    /// Counts the nodes that hold a complete copy of the model that counts towards its replica target. Only one replica
+    /// counts per failure domain, so nodes with partial copies are excluded first, or they could displace a complete
+    /// one.
     /// </summary>
     private static int CountWhole(SliceReplicaCounter counter, ModelReplicationSnapshot model)
     {

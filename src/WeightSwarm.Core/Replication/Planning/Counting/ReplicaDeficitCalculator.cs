@@ -22,17 +22,18 @@ internal readonly record struct ReplicaCounts(
 
 /// <summary>
 /// Computes how many additional replicas a model slice needs, and how urgently. <para> An offline node is usually only
-/// switched off, so its replica counts for days (D). The fewer replicas remain, the riskier it is to wait, so a repair
-/// starts earlier if fewer than about half were seen in the last day (R) or hardly any are reachable (O). This combines
-/// the low traffic of a long grace period with the low loss rate of a short one: </para> <code>need = max(0, N - D - P,
-/// ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code> <para>There are three refinements:</para>
-/// <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)", so that one online replica satisfies N =
-/// 1. With all replicas online, the need is then max(0, N - D - P) for every N. If none is on a draining node, it never
-/// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining nodes, so the
-/// need is one higher until a replacement is verified.</item> <item>"R &lt;= 2" and the urgency class use R - S, where
-/// S is the number of replicas affected by a correlated failure (<see cref="CorrelatedFailureDetector"/>). Otherwise
-/// they would count as recent for a day, during which the last replica could fail too. This adds at most one replica,
-/// and none if two are reachable.</item> </list>
+/// switched off, so its replica counts for days. The fewer replicas remain, the riskier it is to wait, so a repair
+/// starts earlier if fewer than about half were seen in the last day or hardly any are reachable. This combines the low
+/// traffic of a long grace period with the low loss rate of a short one. Below, N is the target number of replicas and
+/// P the number being fetched. D, R and O count the replicas within the grace period, seen in the last day and online:
+/// </para> <code>need = max(0, N - D - P, ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code>
+/// <para>There are three refinements:</para> <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)",
+/// so that one online replica satisfies N = 1. With all replicas online, the need is then max(0, N - D - P) for every
+/// N. If none is on a draining node, it never exceeds max(0, N - O - P).</item> <item>In this formula only, D and R
+/// exclude replicas on draining nodes, so the need is one higher until a replacement is verified.</item> <item>"R &lt;=
+/// 2" and the urgency class use R - S, where S is the number of replicas affected by a correlated failure
+/// (<see cref="CorrelatedFailureDetector"/>). Otherwise they would count as recent for a day, during which the last
+/// replica could fail too. This adds at most one replica, and none if two are reachable.</item> </list>
 /// </summary>
 internal static class ReplicaDeficitCalculator
 {
@@ -51,8 +52,8 @@ internal static class ReplicaDeficitCalculator
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch
-    /// announcements, because their lifetime depends on the urgency.
+    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Downloads in progress
+    /// are not counted. That would be circular, because the urgency determines when they time out.
     /// </summary>
     public static RepairUrgency GetClass(int target, int recent) =>
         recent <= 1 ? RepairUrgency.U0

@@ -19,7 +19,7 @@ internal sealed class LocationAwareRanking(
     private readonly int[] _waiting = new int[scores.Length + 1];
     private readonly int[] _ahead = new int[scores.Length];
 
-    /// <summary>Sorts the candidates together with this node. Must be called whenever the scores change.</summary>
+    /// <summary>Sorts the candidate nodes and this node by rendezvous score. Call it whenever scores change.</summary>
     public void Sort(ulong ownScore)
     {
         scores.CopyTo(_keys, 0);
@@ -35,7 +35,10 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>Adds this node's rank to the result, with any per-location replica limit that pushed it back.</summary>
+    /// <summary>
+    /// Computes this node's rank among the nodes that could store the model slice. Returns a copy of
+    /// <paramref name="count"/> with that rank and any limit on replicas per location that worsened it.
+    /// </summary>
     public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
         var waiting = CollectEligible();

@@ -25,10 +25,13 @@ public static class RendezvousHashing
     /// <summary>Number of consecutive model slices (a group) for which a node has the same rendezvous score.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>Number of slices in a group, for models larger than <see cref="LargeModelBytes"/>.</summary>
+    /// <summary>
+    /// Number of consecutive slices that use the same ranking of nodes, in models larger than
+    /// <see cref="LargeModelBytes"/>.
+    /// </summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>Size above which a model's slices form larger groups: 500 GiB.</summary>
+    /// <summary>Model size (500 GiB) above which more consecutive slices use the same ranking of nodes.</summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
@@ -36,28 +39,37 @@ public static class RendezvousHashing
     private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
 
     /// <summary>
-    /// Computes a node's score for a group of model slices, from the epoch's salt,
-    /// <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1). Lower is better.
+    /// Computes a node's rendezvous score for a group of model slices; the lowest score ranks first. The inputs are the
+    /// current period's network-wide salt, <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1).
     /// </summary>
     public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
         ComputeScore(ComputeOrderDigest(salt, groupKey), ComputeNodeDigest(node), weight);
 
-    /// <summary>Computes a score from precomputed digests, for the inner loop over candidates.</summary>
+    /// <summary>Computes a node's rendezvous hash score from precomputed digests, to rank many nodes quickly.</summary>
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (FixedPointNegativeLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>Hashes the epoch salt, model slice group and node id to a uniform 64-bit value (H64).</summary>
+    /// <summary>
+    /// Combines the digests of a group of model slices and of a node into a uniform 64-bit hash, from which the node's
+    /// rendezvous score is computed.
+    /// </summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>Hashes the epoch salt and a model slice group's key into a digest reused for all nodes.</summary>
+    /// <summary>
+    /// Hashes a model slice group's key with the current period's network-wide salt. The digest is reused to score
+    /// every node for that group.
+    /// </summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 
-    /// <summary>Mixes a node id into a digest that is reused for all groups.</summary>
+    /// <summary>Hashes a node id into a digest that is reused to score the node for every group of slices.</summary>
     public static ulong ComputeNodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
 
-    /// <summary>Returns the key of a model slice's group (consecutive slices that share a score).</summary>
+    /// <summary>
+    /// Returns the rendezvous hashing key of a model slice. Each group of consecutive slices has one key, and so one
+    /// ranking of nodes.
+    /// </summary>
     public static Hash256 GetGroupKey(Entry model, int slice)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
@@ -66,7 +78,7 @@ public static class RendezvousHashing
         return Hash256.Compute(name);
     }
 
-    /// <summary>Returns how many consecutive slices of a model share a score.</summary>
+    /// <summary>Returns how many consecutive slices of a model use the same ranking of candidate nodes.</summary>
     public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>

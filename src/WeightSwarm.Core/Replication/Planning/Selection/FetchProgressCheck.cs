@@ -3,8 +3,8 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Another node's announced fetch of a model slice. This node requests proof of the fetch's progress, because this node
-/// would be among the first to take it over.
+/// A download of a model slice by another node, whose progress this node asks it to prove. This node asks because it
+/// would be among the first to take over if that download stalled.
 /// </summary>
 /// <param name="Claim">The claimant and the slice.</param>
 /// <param name="TtlMs">How long the claim counts without progress.</param>

@@ -22,8 +22,9 @@ internal sealed class FetchProgressCheckSelector(PlannerNodeTable nodes, Replica
     public IReadOnlyList<FetchProgressCheck> Found => _found;
 
     /// <summary>
-    /// Selects which announced fetches of the model slice just counted must prove progress. <paramref name="count"/>
-    /// excludes this node's own fetch, and <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// Selects which of the other nodes that are downloading a model slice must prove their progress.
+    /// <paramref name="tally"/> must have just counted this slice's replicas, and <paramref name="count"/> excludes
+    /// this node's own download. <paramref name="mayTake"/> returns whether this node could store the slice.
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
     {

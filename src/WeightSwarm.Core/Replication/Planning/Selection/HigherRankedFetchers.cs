@@ -4,17 +4,19 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The higher-ranked nodes that are fetching a model and will get to a given slice. A node announces only a few fetches
-/// at a time, so other nodes must leave the remaining slices to it, or no node would get a complete copy.
+/// The nodes that are ahead of this one in line to store a slice, and are already downloading other slices of the same
+/// model. A node announces only a few downloads at a time. Other nodes must leave the remaining slices to it, or no
+/// node would get a complete copy.
 /// </summary>
 /// <param name="Count">Number of such nodes.</param>
 /// <param name="Slices">How many slices of the model they have together, adding up partly fetched ones.</param>
 internal readonly record struct HigherRankedFetchers(int Count, int Slices)
 {
     /// <summary>
-    /// Returns how many fetch announcement timeouts this node waits for the higher-ranked nodes to gain a slice; 0 if
-    /// they are fewer than the replicas needed. Each extra node adds one, since several slow fetches suggest a slow
-    /// source. If the slice has one replica left and no announced fetch, at least two such nodes are required.
+    /// Returns how long this node leaves a slice to the nodes ahead of it while they make no progress, in multiples of
+    /// a fetch announcement's lifetime. The result is 0 if there are fewer such nodes than missing replicas, and 1 if
+    /// there are just enough. Each extra node adds 1, since several slow fetches suggest a slow source. For a slice
+    /// with one replica left that nobody is fetching, "enough" means at least two nodes.
     /// </summary>
     public int GetPatience(SliceReplicaTally tally)
     {

@@ -7,8 +7,8 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Predicts which node will fetch a model slice: the first eligible one in placement order. It prefers
-/// established nodes to new, untrusted ones, then nodes subscribed to the model's catalogue shard, then nodes in
+/// Predicts which node will fetch a model slice, by finding the best-ranked eligible node. Established nodes rank
+/// before new, untrusted ones. Next, it prefers nodes subscribed to the model's catalogue shard, and then nodes in
 /// locations with few replicas (<see cref="LocationReplicaCounts"/>).
 /// </summary>
 internal sealed class ReplicaPlacementPredictor

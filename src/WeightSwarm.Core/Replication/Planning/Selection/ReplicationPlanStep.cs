@@ -10,7 +10,7 @@ public enum ReplicationPlanAction
     Take,
     /// <summary>Continue fetching the model slice.</summary>
     Fetch,
-    /// <summary>Stop fetching, for example because a higher-ranked node is fetching the same model slice.</summary>
+    /// <summary>Stop fetching, for example because a node ahead in line is fetching the same model slice.</summary>
     Cancel,
     /// <summary>Wait, because other nodes are ahead in line or the need for a replica is not confirmed yet.</summary>
     Wait,

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Api.Http;
 
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
-/// <summary>Serves /donate: a choice of the permitted folders, and a size.</summary>
+/// <summary>Serves /donate, the form on which the owner chooses a folder and how much space to donate.</summary>
 internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator pass) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/donate", context => DashboardPageSender.SendAsync(

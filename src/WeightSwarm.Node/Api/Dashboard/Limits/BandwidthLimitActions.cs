@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Limits;
 
-/// <summary>Changes the limits, as <c>limits set</c> and <c>limits clear</c> do.</summary>
+/// <summary>Changes the bandwidth limits from the dashboard, as <c>limits set</c> and <c>limits clear</c> do.</summary>
 internal sealed class BandwidthLimitActions(BandwidthLimitHandler limits)
 {
     private static readonly DashboardActionResult _done = DashboardActionResult.Redirect(LimitsPage.Path);

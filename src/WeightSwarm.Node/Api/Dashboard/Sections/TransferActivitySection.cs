@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders the copies that this node is fetching, and its limits.</summary>
+/// <summary>Renders the copies that this node is fetching, and its bandwidth limits.</summary>
 internal static class TransferActivitySection
 {
     private const int MaxFetches = 3;

@@ -58,7 +58,10 @@ internal sealed class SliceFetcher(
         holdings.PublishFailed(replica.Entry.ModelId, slice);
     }
 
-    /// <summary>Applies a scan of an earlier run's data, and fetches only the missing pieces.</summary>
+    /// <summary>
+    /// Handles the result of scanning the disk for pieces left by an earlier download, so that only the missing pieces
+    /// are fetched.
+    /// </summary>
     public async Task OnExistingPiecesScannedAsync(ReplicaWorkQueue.PiecesScanned scan, CancellationToken stopping)
     {
         var replica = scan.Replica;

@@ -5,14 +5,14 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// A donated model's file that is eligible for deduplication; it may not exist on disk. <c>Index</c> is in torrent
-/// order, which is also manifest order.
+/// A model file in a donated folder that is eligible for deduplication; it may not exist on disk. <c>Index</c> is its
+/// position in the file list of both the torrent and the manifest.
 /// </summary>
 internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, ReplicaFolder Folder, int Index)
 {
     /// <summary>
-    /// Smaller files are not deduplicated, or hundreds of models would depend on the one disk block that holds their
-    /// common licence file.
+    /// Minimum size of a file to deduplicate. Without it, hundreds of models would depend on the one disk block that
+    /// holds their common licence file.
     /// </summary>
     public const long MinBytes = 64 << 10;
 

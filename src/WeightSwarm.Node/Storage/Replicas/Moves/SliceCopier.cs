@@ -17,7 +17,8 @@ internal sealed class SliceCopier(
     private readonly byte[] _buffer = new byte[source.Content.Metainfo.PieceLength];
 
     /// <summary>
-    /// Copies the pieces that the target lacks, and syncs them. False if the source lacks some too.
+    /// Copies and fsyncs the pieces of a slice that the target folder lacks. Returns false if some are missing from the
+    /// source folder too.
     /// </summary>
     /// <exception cref="IOException">The target cannot be written, or the piece hashes cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>

@@ -7,7 +7,10 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
-/// <summary>Describes a model's torrents to the engine without reading its piece hashes.</summary>
+/// <summary>
+/// Gives the BitTorrent engine what it needs to load a model's torrents later, on demand. The piece hashes are not read
+/// until then.
+/// </summary>
 internal static class ReplicaTorrentDescriber
 {
     // The functions read the replica's current metadata, because its .torrent can be replaced by an equivalent one.
@@ -24,8 +27,8 @@ internal static class ReplicaTorrentDescriber
     }
 
     /// <summary>
-    /// Whether the empty files exist, and every file with held or trashed slices is long enough for them. Reads only
-    /// file sizes.
+    /// Checks, by size alone, that a replica's files are on disk. Each file must be long enough for its stored slices,
+    /// including those in the trash. The model's zero-length files must exist too.
     /// </summary>
     public static bool HasAllFiles(LocalReplica replica)
     {

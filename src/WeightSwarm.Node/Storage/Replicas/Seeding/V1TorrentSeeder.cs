@@ -50,6 +50,6 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         return await host.RemoveAsync(key, timeout, stopping);
     }
 
-    [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to v1-only clients: {Problem}")]
+    [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to BitTorrent v1-only clients: {Problem}")]
     private partial void LogNoV1Torrent(string model, string problem);
 }
