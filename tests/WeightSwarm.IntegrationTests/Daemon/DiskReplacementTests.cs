@@ -99,7 +99,7 @@ public sealed class DiskReplacementTests
         await swarm[1].AskAsync("donate", "50MB", swarm.At("other"));
         await WaitForDonationAsync(swarm, swarm.At("other"), held => held == Slices);
         await swarm[1].AskAsync("donate", "0", volume.Folder);
-        await swarm[1].WaitForLogAsync("is given back");
+        await swarm[1].WaitForLogAsync("is no longer donated");
     }
 
     [Fact]

@@ -69,7 +69,7 @@ internal static class AuditReplyMapper
         ReplicaEvidence.Audited => "; audited recently",
         ReplicaEvidence.Stale => "; not audited recently",
         ReplicaEvidence.None => "; not audited yet",
-        ReplicaEvidence.NoAuditor => "; no node in another home can audit it yet",
+        ReplicaEvidence.NoAuditor => "; no node at another location can audit it yet",
         _ => "",
     };
 }

@@ -16,7 +16,7 @@ public static class LastCopyNoticeFormatter
         if (models == 1) return $"Yours is {(only == 1 ? "the last copy" : "one of the last two copies")}.";
         return only == 0 ? $"Yours is one of the last two copies of {FormatCount(last)}."
             : $"Yours is the last copy of {FormatCount(only)}"
-                + (last == only ? "." : $", and one of the last two of {last - only} more.");
+                + (last == only ? "." : $", and one of the last two copies of {last - only} more.");
 
         string FormatCount(uint count) => count == models ? "each" : $"{count} of them";
     }

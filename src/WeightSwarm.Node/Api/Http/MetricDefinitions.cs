@@ -7,9 +7,9 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "problems that need attention; absent in the first minute"),
+            "problems that need attention; omitted for a minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
-            "current problems; absent if there are none")
+            "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
         Paused = new("weightswarm_paused", "0 or 1", "whether transfers and verification are paused");
 
@@ -26,13 +26,13 @@ internal static class MetricDefinitions
         Donated = new("weightswarm_disk_pledged_bytes", "bytes", "donated disk space"),
         Used = new("weightswarm_disk_used_bytes", "bytes", "donated space in use"),
         Free = new("weightswarm_disk_free_bytes", "bytes",
-            "donated space still available, excluding your reserve"),
+            "donated space still available, excluding the disk space that you keep free"),
         Held = new("weightswarm_slices_held", "count", "model parts held by this node"),
         Fetching = new("weightswarm_slices_fetching", "count", "model parts being downloaded"),
         LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
-            "last successful verification of a part; 0 if none"),
+            "when a part last passed a hash check; 0 if never"),
         OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
-            "last verification of the least recently verified part");
+            "when the least recently checked part was checked");
 
     /// <summary>Counters since the daemon started.</summary>
     public static readonly MetricDefinition
@@ -40,7 +40,7 @@ internal static class MetricDefinitions
             "weightswarm_torrent_received_bytes_total", "bytes", "received over BitTorrent, including wasted bytes"),
         Sent = new("weightswarm_torrent_sent_bytes_total", "bytes", "sent over BitTorrent"),
         ProofRead = new("weightswarm_proof_read_bytes_total", "bytes",
-            "read from disk for audits by other nodes");
+            "data read from disk to answer other nodes' audits");
 
     /// <summary>Monthly traffic and relay metrics.</summary>
     public static readonly MetricDefinition
@@ -50,7 +50,7 @@ internal static class MetricDefinitions
         RelayCircuits = new("weightswarm_relay_circuits", "count", "connections being relayed"),
         RelayRate = new("weightswarm_relay_bytes_per_second", "bytes/s", "current rate of relayed data"),
         RelayLimit = new("weightswarm_relay_limit_bytes_per_second", "bytes/s",
-            "the limit on that rate; 0 if there is none"),
+            "rate limit for relayed data; 0 if unlimited"),
         RelayMonth = new("weightswarm_relay_month_bytes", "bytes", "relayed this calendar month");
 
     /// <summary>All metrics, in output order.</summary>

@@ -71,8 +71,10 @@ internal sealed class OutboundHttpConnector(
     }
 
     private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy rule) => new(
-        $"{host} is not a server on the public internet, and this daemon does not fetch from such hosts" +
-        (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
+        rule.Public
+            ? $"{host} is not a server on the public internet, and this daemon does not fetch from such hosts " +
+                "unless it is started with --local-origins"
+            : $"this daemon does not fetch from {host}: it listens on loopback only");
 }
 
 /// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>

@@ -224,9 +224,9 @@ internal sealed partial class DonatedSpaceReclaimer(
         LogFilesLeft(path, listed);
     }
 
-    [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: this node no longer stores anything there")]
+    [LoggerMessage(2080, LogLevel.Information, "{Path} is no longer donated: this node stores nothing there")]
     private partial void LogReturned(string path);
 
-    [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files remain there: {Models}")]
+    [LoggerMessage(2081, LogLevel.Warning, "{Path} is no longer donated; these files remain there: {Models}")]
     private partial void LogFilesLeft(string path, string models);
 }

@@ -35,7 +35,7 @@ public sealed class StatusTests
     [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy.")]
     [InlineData(1, 0, 1, "Yours is one of the last two copies.")]
     [InlineData(9, 2, 2, "Yours is the last copy of 2 of them.")]
-    [InlineData(9, 2, 5, "Yours is the last copy of 2 of them, and one of the last two of 3 more.")]
+    [InlineData(9, 2, 5, "Yours is the last copy of 2 of them, and one of the last two copies of 3 more.")]
     [InlineData(9, 0, 0, "You keep 9 models alive, 340 GB.\n")]
     public async Task Status_ReportsLastCopies(uint models, uint only, uint last, string expected)
     {

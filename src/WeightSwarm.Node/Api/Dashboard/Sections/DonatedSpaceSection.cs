@@ -60,6 +60,6 @@ internal static class DonatedSpaceSection
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
         "returning" => "You are taking this space back; its copies move to other nodes first.",
         "draining" => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
-        _ => $"This folder is currently unavailable. {donation.Reason}",
+        _ => $"This folder is currently unavailable: {donation.Reason}",
     };
 }

@@ -46,7 +46,7 @@ public sealed class ManifestTests
         AssertRejected([], "no file");
         AssertRejected([.. bytes, 0x12, 0x00], "unknown field");
         AssertRejected(bytes[..^1], "is invalid");
-        AssertRejected([.. bytes, .. bytes], "not in torrent order");
+        AssertRejected([.. bytes, .. bytes], "not in ascending path order");
         AssertRejected([0x0A, 0x80, 0x80, 0x80, 0x80, 0x08], "is invalid");
         // An unknown field inside a file entry would allow two different manifests for the same files.
         AssertRejected(
