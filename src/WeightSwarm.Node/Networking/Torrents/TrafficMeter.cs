@@ -11,14 +11,12 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     : IDisposable
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
-    // Range of intervals between two readings that gives a meaningful current rate.
-    private const long MinMs = 400, MaxMs = 30_000;
+
+    private static readonly TimeSpan _firstWindow = TimeSpan.FromMilliseconds(400);
 
     private readonly SemaphoreSlim _rateLock = new(1, 1);
-    private ByteCountSample? _earlier;
+    private readonly TrafficRateWindow _window = new();
     private long _savedBytes, _hubBytes;
-
-    private sealed record ByteCountSample(long Up, long Down, long Relayed, long Ms);
 
     /// <summary>
     /// Counts bytes downloaded directly from a model hub such as Hugging Face, which the torrent engine does not see.
@@ -30,19 +28,11 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
         await _rateLock.WaitAsync(cancellation);
         try
         {
-            var now = await ReadAsync(cancellation);
-            if (_earlier is null || now.Ms - _earlier.Ms > MaxMs)
+            while (true)
             {
-                _earlier = now;
-                await Task.Delay(TimeSpan.FromMilliseconds(MinMs), clock.Time, cancellation);
-                now = await ReadAsync(cancellation);
+                if (_window.Add(await ReadAsync(cancellation)) is { } rates) return rates;
+                await Task.Delay(_firstWindow, clock.Time, cancellation);
             }
-            var (before, ms) = (_earlier, Math.Max(1, now.Ms - _earlier.Ms));
-            // Concurrent callers share the earlier reading, so replace it only once it is old enough.
-            if (ms > 4 * MinMs) _earlier = now;
-            return new TrafficRates(
-                (now.Up - before.Up) * 1000 / ms, (now.Down - before.Down) * 1000 / ms,
-                (now.Relayed - before.Relayed) * 1000 / ms);
         }
         finally
         {
