@@ -95,8 +95,9 @@ public sealed class SwarmCore
                 _parts.AdvertiseFreeSpace();
                 break;
 
-            case CoreInput.HeldSlicesReported held: replication.AddHeldSlices(
-                held.Model, held.Slices, held.InPlace); break;
+            case CoreInput.HeldSlicesReported held:
+                replication.AddHeldSlices(held.Model, held.Slices, held.InPlace);
+                break;
             case CoreInput.UnavailableSlicesChanged away:
                 replication.SetUnavailableSlices(away.Model, away.Slices, timings, now);
                 break;
@@ -132,8 +133,9 @@ public sealed class SwarmCore
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.TimedChallengeEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.FetchProgressChallengeEnded ended: _parts.Progress.OnChallengeEnded(
-                ended, timings, now); break;
+            case CoreInput.FetchProgressChallengeEnded ended:
+                _parts.Progress.OnChallengeEnded(ended, timings, now);
+                break;
         }
     }
 
