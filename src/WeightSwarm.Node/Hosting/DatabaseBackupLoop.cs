@@ -51,7 +51,7 @@ internal sealed partial class DatabaseBackupLoop(
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
         if (store.Rescue is not { } rescue) return _maxInterval;
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+        var timings = await inbox.GetTimingsAsync(stopping);
         var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + timings.TrashMs - clock.Now.UnixMs);
         if (remaining > TimeSpan.Zero) return remaining < _maxInterval ? remaining : _maxInterval;
         store.ClearRescue();

@@ -45,7 +45,7 @@ internal sealed class DonatedSpaceHandler(
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0)
                 reply.Notes.AddRange(
-                    await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation));
+                    FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
             return reply;
         }
         // A folder hidden by the sandbox causes misleading errors (too small, wrong owner, missing), so check that
@@ -151,14 +151,13 @@ internal sealed class DonatedSpaceHandler(
         reply.Trash.AddRange(donations.Trash);
         var isFounder = network.IsFounder;
         reply.Advice.AddRange(
-            await inbox.QueryAsync(core => StuckDrainAdvice.Build(core?.View, isFounder, clock.Now), cancellation));
+            StuckDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now));
         return reply;
     }
 
     private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)
     {
-        var trashMs = await inbox.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real).TrashMs, cancellation);
+        var trashMs = (await inbox.GetTimingsAsync(cancellation)).TrashMs;
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))

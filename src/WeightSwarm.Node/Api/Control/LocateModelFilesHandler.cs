@@ -25,7 +25,7 @@ internal sealed class LocateModelFilesHandler(
             await new ModelFileLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
         var reply = new LocateReply
         {
-            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, replica), cancellation),
+            Model = await inbox.DescribeModelAsync(entry, replica, cancellation),
         };
         var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
         reply.Commit = CataloguedRevision.GetCommit(entry);
@@ -37,8 +37,7 @@ internal sealed class LocateModelFilesHandler(
             CommandExitCode.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
         var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
         var files = await library.GetFilesAsync(content, holders, cancellation);

@@ -26,7 +26,7 @@ internal sealed class ModelDownloadHandler(
                 ? await PreviewAsync(ToHubRequest(request), cancellation)
                 : AddModelPreviewMapper.Map(await jobs.PlanAsync(ToTorrentRequest(request), cancellation)),
         },
-        PrivateNetwork = await inbox.QueryAsync(core => core?.Charter?.Policy.IsPrivate == true, cancellation),
+        PrivateNetwork = await inbox.GetCharterAsync(cancellation) is { Policy.IsPrivate: true },
     };
 
     private async Task<PreviewInfo> PreviewAsync(HuggingFaceAddRequest hubRequest, CancellationToken cancellation)

@@ -141,8 +141,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
         var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
         foreach (var entry in entries)
         {
-            var holders = await inbox.QueryAsync(
-                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is null) reason = problem;
             else files.AddRange(content.Manifest.Files.Select(file => (entry.ModelId, file.Path)));

@@ -29,6 +29,10 @@ internal static class ModelReplyMapper
         return info;
     }
 
+    public static Task<ModelInfo> DescribeModelAsync(
+        this SwarmCoreWorkQueue queue, Core.Content.Models.Entry entry, ReplicaTable table,
+        CancellationToken cancellation) => queue.QueryAsync(core => Describe(core, entry, table), cancellation);
+
     public static string FormatState(ModelCatalogueState state) => state switch
     {
         ModelCatalogueState.Catalogued => "active",

@@ -149,14 +149,14 @@ internal sealed class NetworkCommandHandler(
     private async Task<NetworkReply> BuildReplyAsync(CancellationToken cancellation) => new()
     {
         Network = await GetInfoAsync(cancellation) ?? throw SwarmCoreWorkQueue.NoNetwork(),
-        Notes = { await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation) },
+        Notes = { FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)) },
     };
 
     /// <summary>Describes this node's network; null if it has none.</summary>
     public async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
-        var charter = await inbox.QueryAsync(core => core?.Charter, cancellation);
+        var charter = await inbox.GetCharterAsync(cancellation);
         var info = new NetworkInfo
         {
             NetworkId = id.ToString(),

@@ -40,7 +40,7 @@ internal sealed class RestoreHandler(
             : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry, globs), Report, cancellation)
             : await RestoreAsync(ToRestoreJob(request, entry, globs), Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, table), cancellation);
+        result.Model = await inbox.DescribeModelAsync(entry, table, cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 

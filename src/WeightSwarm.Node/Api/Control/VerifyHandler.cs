@@ -45,7 +45,7 @@ internal sealed class VerifyHandler(
         var content = holding.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, content.Entry, table), cancellation),
+            Model = await inbox.DescribeModelAsync(content.Entry, table, cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
             SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
@@ -68,7 +68,7 @@ internal sealed class VerifyHandler(
     private async Task<VerifiedModel> MapUnreadableAsync(
         Core.Content.Models.Entry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
         {
-            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, table), cancellation),
+            Model = await inbox.DescribeModelAsync(entry, table, cancellation),
             Folder = folder.Key.Folder,
             Bad =
             {

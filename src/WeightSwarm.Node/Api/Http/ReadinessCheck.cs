@@ -15,7 +15,7 @@ internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmCor
         if (!lifetime.ApplicationStarted.IsCancellationRequested) return "the daemon is starting";
         try
         {
-            await inbox.QueryAsync(core => core is not null, cancellation).WaitAsync(_timeout, cancellation);
+            await inbox.FlushAsync(cancellation).WaitAsync(_timeout, cancellation);
             return "";
         }
         catch (TimeoutException)

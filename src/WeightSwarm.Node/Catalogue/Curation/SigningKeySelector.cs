@@ -32,7 +32,7 @@ internal sealed class SigningKeySelector(
     {
         if (network.Network is not { } id) return null;
         if (network.IsFounder) return LoadFounder();
-        var charter = await inbox.QueryAsync(core => core?.Charter, cancellation);
+        var charter = await inbox.GetCharterAsync(cancellation);
         return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
             ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
     }

@@ -23,7 +23,7 @@ internal sealed class GitCommitProofPrefetcher(
         {
             // Poll quickly until the network's timing profile is known.
             var timings =
-                await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Drill;
+                (await inbox.GetCharterAsync(stopping))?.Policy.Timings ?? TimingProfile.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
             foreach (var entry in ListHeldWithProof(await inbox.GetSnapshotAsync(stopping)))
                 if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)
@@ -41,8 +41,7 @@ internal sealed class GitCommitProofPrefetcher(
     {
         try
         {
-            var holders = await inbox.QueryAsync(
-                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), stopping);
+            var holders = await inbox.GetHoldersAsync(entry.ModelId, stopping);
             if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
                 await proofs.GetAsync(content, holders, stopping);
         }

@@ -61,8 +61,7 @@ internal sealed class ServedModelLibrary(
         // Local entries come first, so they win when several entries have the same file.
         foreach (var entry in named.Entries.OrderByDescending(entry => table.GetContent(entry.ModelId) is not null))
         {
-            var holders = await inbox.QueryAsync(
-                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
             var (content, problem) = table.FindShared(entry)?.Content is { } local
                 ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
             if (content is null)

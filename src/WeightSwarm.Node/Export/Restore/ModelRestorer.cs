@@ -194,8 +194,7 @@ internal sealed class ModelRestorer(
         ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, content.Entry.ModelId), cancellation);
+        var holders = await inbox.GetHoldersAsync(content.Entry.ModelId, cancellation);
         var paths = files.Select(file => file.Path).ToHashSet();
         return await proofs.VerifyAsync(
             content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
@@ -211,8 +210,7 @@ internal sealed class ModelRestorer(
         using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
         {
-            var holders = await inbox.QueryAsync(
-                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)

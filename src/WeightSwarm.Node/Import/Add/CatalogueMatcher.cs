@@ -108,7 +108,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         Entry entry, CancellationToken cancellation)
     {
         IReadOnlyList<NodeId> holders =
-            await inbox.QueryAsync(core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+            await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         return await contents.GetAsync(entry, holders, cancellation);
     }
 

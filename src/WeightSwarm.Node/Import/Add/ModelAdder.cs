@@ -389,7 +389,7 @@ internal sealed class ModelAdder(
     private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
-        return await inbox.QueryAsync(core => core?.Charter, cancellation)
+        return await inbox.GetCharterAsync(cancellation)
             ?? throw NetworkMembershipService.NoCharter();
     }
 

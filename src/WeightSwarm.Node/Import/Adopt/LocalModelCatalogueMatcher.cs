@@ -121,8 +121,7 @@ internal sealed class LocalModelCatalogueMatcher(
     private async Task<LocallyAvailableModelFiles?> CompareAsync(
         Entry entry, DiscoveredModel model, CancellationToken cancellation)
     {
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, _) = await contents.GetAsync(entry, holders, cancellation);
         return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
     }

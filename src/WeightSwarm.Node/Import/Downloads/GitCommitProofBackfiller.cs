@@ -32,8 +32,7 @@ internal sealed class GitCommitProofBackfiller(
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         if (content is null) return CommitProofCreationResult.None(problem).Note;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;

@@ -22,7 +22,7 @@ internal sealed partial class CatalogueEntryRebuilder(
     {
         var missing = store.Models.ListIds().Where(model => store.Entries.Get(model) is null).ToHashSet();
         if (missing.Count == 0) return;
-        var policy = await inbox.QueryAsync(core => core?.Charter?.Policy, cancellationToken);
+        var policy = (await inbox.GetCharterAsync(cancellationToken))?.Policy;
         var jobs = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>()).List();
         var manifests = ReadContent().Select(content => Manifest.Parse(content.Bytes).Manifest).OfType<Manifest>()
             .ToLookup(manifest => manifest.Bytes);

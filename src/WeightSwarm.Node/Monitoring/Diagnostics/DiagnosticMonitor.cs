@@ -52,7 +52,7 @@ internal sealed partial class DiagnosticMonitor(
             await clock.WaitForPollAsync(_step, stopping);
             if (version == inbox.CatalogueVersion) continue;
             version = inbox.CatalogueVersion;
-            timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+            timings = await inbox.GetTimingsAsync(stopping);
         }
         while (clock.Now.Since(started) < timings.ProbeMs);
     }

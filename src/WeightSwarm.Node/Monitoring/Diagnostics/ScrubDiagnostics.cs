@@ -23,7 +23,7 @@ internal sealed class ScrubDiagnostics(
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? TimingProfile.Real;
+        var timings = await inbox.GetTimingsAsync(cancellation);
         var (stored, now) = (held.List(), clock.Now);
         var slices = stored.Sum(model => model.Held.Count);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.

@@ -40,7 +40,7 @@ internal sealed partial class NotificationLoop : BackgroundLoop
         await foreach (var diagnostics in _results.Reader.ReadAllAsync(stopping))
         {
             var timings =
-                await _inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+                await _inbox.GetTimingsAsync(stopping);
             var (times, alerts) = (NotificationTimings.FromTimings(timings), Alert.FromDiagnostics(diagnostics));
             var now = _clock.Now;
             _seen.Record(alerts, now.MonotonicMs, times.GapMs);

@@ -31,7 +31,7 @@ internal sealed partial class DownloadOriginMonitor(
     {
         while (true)
         {
-            var view = await inbox.QueryAsync(core => core?.View, stopping);
+            var view = await inbox.GetViewAsync(stopping);
             if (view is not null && settings.Latest.Get<bool>(SettingTable.WatchOrigins))
                 await RunNextTaskAsync(view, stopping);
             // Poll quickly until the network's timing profile is known.

@@ -79,7 +79,7 @@ internal sealed partial class DhtPeerDiscovery(
         _justBootstrapped = false;
         await engine.Engine.DhtAnnounceAsync(key, port, stopping);
         var results = await engine.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
-        if (await inbox.QueryAsync(core => core?.Network, stopping) != _network) return;
+        if (await inbox.GetNetworkAsync(stopping) != _network) return;
         var usable = results.Where(IsUsable).Take(MaxAddressesPerRound).ToList();
         if (usable.Count > 0) inbox.Post(new CoreInput.AddressesDiscovered(usable));
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);

@@ -119,7 +119,7 @@ internal sealed partial class HostNameResolver(
         // Each family gets half of the places, because this node may have only one of them.
         IPEndPoint[] found = [.. resolved.GroupBy(a => a.AddressFamily).SelectMany(a => a.Take(MaxAddressesPerName / 2))
             .Select(address => new IPEndPoint(address, member.Name.Port))];
-        if (found.Length == 0 || await inbox.QueryAsync(core => core?.Network, cancellation) != network) return [];
+        if (found.Length == 0 || await inbox.GetNetworkAsync(cancellation) != network) return [];
         var before = _addresses.GetValueOrDefault(member.Name, []);
         _addresses[member.Name] = found;
         inbox.Post(new CoreInput.BootstrapRequested(found)

@@ -61,8 +61,7 @@ internal sealed class ManifestFileSearcher(
         {
             await Parallel.ForEachAsync(entries, options, async (entry, token) =>
             {
-                var holders = await inbox.QueryAsync(
-                    core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), token);
+                var holders = await inbox.GetHoldersAsync(entry.ModelId, token);
                 var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
                 if (list is null) return;
                 Interlocked.Increment(ref read);

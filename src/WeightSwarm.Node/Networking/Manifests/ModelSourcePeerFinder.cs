@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
@@ -41,6 +42,10 @@ internal static class ModelSourcePeerFinder
         return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
+    public static Task<IReadOnlyList<NodeId>> GetHoldersAsync(
+        this SwarmCoreWorkQueue queue, Hash256 model, CancellationToken cancellation) =>
+        queue.QueryAsync(core => GetHolders(core, model), cancellation);
+
     /// <summary>Returns the other online nodes that store the whole model.</summary>
     public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
     {
@@ -72,6 +77,10 @@ internal static class ModelSourcePeerFinder
         return SliceSet.Create(Enumerable.Range(0, entry.Slices)
             .Where(s => !peers.Exists(h => h.Verified.Contains(s) && !h.Away.Contains(s))));
     }
+
+    public static Task<SliceSet> GetSlicesNotHeldByPeersAsync(
+        this SwarmCoreWorkQueue queue, Entry entry, CancellationToken cancellation) =>
+        queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry), cancellation);
 
     /// <summary>
     /// Returns the model slices that fewer than two other online nodes store. These may also be fetched from the

@@ -28,7 +28,7 @@ internal sealed class TunnelTransport(
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
     public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation) =>
-        !gate.IsBanned(node) && await inbox.QueryAsync(core => core?.Nodes.ContainsKey(node) == true, cancellation);
+        !gate.IsBanned(node) && await inbox.IsMemberAsync(node, cancellation);
 
     /// <summary>
     /// Connects to a member's gossip port: at the address from which it was last dialled successfully, or else at those

@@ -52,7 +52,8 @@ internal sealed class SwarmCoreWorkQueue
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
     /// persisted. The query's argument is null while the node has no network. A slow query makes the node consider
-    /// itself overloaded, so use <see cref="GetSnapshotAsync"/> for work that grows with the catalogue.
+    /// itself overloaded, so use <see cref="SwarmQueries.GetSnapshotAsync"/> for work that grows with the
+    /// catalogue.
     /// </summary>
     public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
@@ -66,19 +67,14 @@ internal sealed class SwarmCoreWorkQueue
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
 
-    /// <summary>Takes a snapshot after all earlier items have been handled; null while there is no network.</summary>
-    public Task<SwarmSnapshot?> GetSnapshotAsync(CancellationToken cancellation) =>
-        QueryAsync(core => core?.Snapshot, cancellation);
-
-    /// <summary>Whether the network's torrents are private; true until the network rules have arrived.</summary>
-    public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
-        QueryAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
+    /// <summary>Completes when all items queued so far have been handled and persisted.</summary>
+    public Task FlushAsync(CancellationToken cancellation) => QueryAsync(_ => true, cancellation);
 
     /// <summary>Publishes a signed record to the network; returns once it is stored on disk.</summary>
     public Task PublishAsync(Record record, CancellationToken cancellation)
     {
         Post(new CoreInput.RecordPublishRequested(record));
-        return QueryAsync(_ => true, cancellation);
+        return FlushAsync(cancellation);
     }
 
     /// <summary>Starts a protocol state machine; completes when its initial inputs have been handled.</summary>

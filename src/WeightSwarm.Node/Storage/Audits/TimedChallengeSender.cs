@@ -49,7 +49,7 @@ internal sealed partial class TimedChallengeSender(
                 ? TimedChallengeHasher.Compute(replica, challenge, layout, runs, cancellation) : default;
             var isLate = elapsed.TotalMilliseconds > TimedHashAnswer.GetTimeLimitMs(
                 TimedHashRangeSelector.CountBytes(layout, runs));
-            if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
+            if (await _inbox.GetNetworkAsync(cancellation) is not { } network)
                 return TimedHashOutcome.Unknown;
             var outcome = TimedHashAnswer.Check(
                 answer, copy.Holder, network, _verifier, challenge, expected, isLate);

@@ -58,8 +58,7 @@ internal sealed partial class LocalModelMetadataResolver(
     {
         try
         {
-            var holders = await inbox.QueryAsync(
-                core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), stopping);
+            var holders = await inbox.GetHoldersAsync(entry.ModelId, stopping);
             await contents.GetAsync(entry, holders, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)

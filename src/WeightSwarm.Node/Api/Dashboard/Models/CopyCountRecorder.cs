@@ -17,7 +17,7 @@ internal sealed partial class CopyCountRecorder(
         while (true)
         {
             // A node that has just started has not yet learned what the others hold.
-            var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping);
+            var timings = (await inbox.GetCharterAsync(stopping))?.Policy.Timings;
             var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? TimingProfile.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
             if (timings is null) continue;

@@ -63,8 +63,7 @@ internal sealed class ModelDownloadEndpoint(
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
         var entry = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), model).Entry;
-        var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         return content is null ? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];

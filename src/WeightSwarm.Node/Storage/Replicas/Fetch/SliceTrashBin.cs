@@ -137,8 +137,8 @@ internal sealed partial class SliceTrashBin(
     /// trash: the other replicas may have been lost after trashing, for example while this disk was unplugged.
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
-        replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty : await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
+        replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty
+            : await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
 
     /// <summary>Deletes the partial data of cancelled fetches.</summary>
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)

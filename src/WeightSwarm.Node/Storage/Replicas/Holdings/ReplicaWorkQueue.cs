@@ -184,7 +184,7 @@ internal sealed class ReplicaWorkQueue
     internal async Task DiscardRequestsAsync(SwarmCoreWorkQueue inbox, Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.
-        await inbox.QueryAsync(_ => true, stopping);
+        await inbox.FlushAsync(stopping);
         _staleBefore[model ?? default] = NextSequence();
     }
 

@@ -113,7 +113,7 @@ internal sealed partial class DiskErrorHandler(
     private async Task BackOffAsync(ReplicaFolder folder, bool isDiskError, string detail, CancellationToken stopping)
     {
         if (folder.Donation is not { } donation) return;
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+        var timings = await inbox.GetTimingsAsync(stopping);
         if (isDiskError) disks.RecordDiskError(donation, detail);
         var plan = TimeSpan.FromMilliseconds(timings.PlanMs);
         ledger.OnWriteFailed(donation, plan * InitialBackoffPlans, plan * MaxBackoffPlans);

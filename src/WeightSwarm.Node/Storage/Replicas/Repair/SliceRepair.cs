@@ -62,7 +62,7 @@ internal sealed partial class SliceRepair(
             || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
             || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
         holdings.MarkSuspect(replica, slice, "it failed an audit");
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+        var timings = await inbox.GetTimingsAsync(stopping);
         store.Scrubs.RequestReread(
             replica.GetFolder(slice).Donation, replica.Entry.ModelId,
             ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
@@ -106,7 +106,7 @@ internal sealed partial class SliceRepair(
         holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
-        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? TimingProfile.Real;
+        var timings = await inbox.GetTimingsAsync(stopping);
         if (!HardLinkDamagePropagator.IsKnown(replica, finding))
             disks.RecordFinding(replica.GetSnapshot(folder), finding, timings);
         if (fresh.IsEmpty) return;
@@ -171,8 +171,7 @@ internal sealed partial class SliceRepair(
     {
         holdings.PublishFailed(folder.Key.Model, finding.Slice);
         if (replica.InPlace) return;
-        var unobtainable = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
+        var unobtainable = await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
         if (!replica.IsShared || unobtainable.Contains(finding.Slice))
             store.Models.Marks.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
     }
