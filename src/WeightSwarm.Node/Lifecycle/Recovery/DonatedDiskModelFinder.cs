@@ -38,7 +38,7 @@ internal sealed class DonatedDiskModelFinder
 
     private static string Resolve(string disk) => LinuxFiles.Stat(disk, followLinks: true, out var error) switch
     {
-        { Kind: FileKind.Folder } => DonatedFolderPaths.Resolve(disk),
+        { Kind: FileKind.Folder } => RealPaths.Resolve(disk),
         not null => throw ControlException.Usage(
             "not-a-folder",
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),

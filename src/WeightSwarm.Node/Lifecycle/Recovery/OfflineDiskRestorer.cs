@@ -100,7 +100,7 @@ internal sealed class OfflineDiskRestorer(
 
     private void CheckOutsideSources(string target)
     {
-        var resolved = DonatedFolderPaths.Resolve(target);
+        var resolved = RealPaths.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => DonatedFolderPaths.IsWithin(resolved, folder)) is { } source)
             throw ControlException.Usage(
                 "bad-path",
@@ -109,7 +109,7 @@ internal sealed class OfflineDiskRestorer(
 
     private RestoreStagingFolder OpenStaging(string target)
     {
-        var existing = DonatedFolderPaths.FindNearestExisting(target);
+        var existing = RealPaths.FindNearestExisting(target);
         return Posix.GetWriteError(existing) is { } reason
             ? throw ControlException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
             : RestoreStagingFolder.Open(Entry, target);

@@ -47,6 +47,9 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
 
     internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");
 
+    internal static DonateResult RejectNotAFolder(string path) =>
+        Reject(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
+
     /// <summary>In a container, rejects a resolved path that is not on a persistent volume; otherwise null.</summary>
     internal static DonateResult? RejectUnlessPersistent(string path) =>
         Container.ExplainNotPersistent(path) is not { } reason ? null

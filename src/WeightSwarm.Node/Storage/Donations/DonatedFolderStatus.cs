@@ -21,12 +21,11 @@ internal enum DonatedFolderState
 /// <param name="Fault">What prevents its normal use; otherwise null.</param>
 /// <param name="UsedBytes">Allocated bytes; while away, the last measured value.</param>
 /// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
-/// <param name="VolumeTotalBytes">Size of the volume; 0 while away.</param>
 /// <param name="VolumeFreeBytes">Free space available to this process; 0 while away.</param>
 /// <param name="AvailableBytes">Space available for new slices; 0 unless present.</param>
 internal sealed record DonatedFolderStatus(
     Donation Donation, DonatedFolderState State, DonatedFolderFault? Fault, long UsedBytes, long ReservedBytes,
-    long VolumeTotalBytes, long VolumeFreeBytes, long AvailableBytes)
+    long VolumeFreeBytes, long AvailableBytes)
 {
     /// <summary>The fault and its remedy as text; empty if there is none.</summary>
     public string Reason => Fault?.ToString() ?? "";

@@ -22,7 +22,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     internal ulong? Device { get; private set; }
 
     /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
-    internal DonatedFolderLayout? Form { get; set; }
+    internal DonatedFolderLayout? Layout { get; set; }
 
     /// <summary>Bytes of recovery metadata that still have to be written to the donated folder.</summary>
     internal long MetadataBacklogBytes { get; set; }
@@ -88,7 +88,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
         lock (_lock)
         {
             var isWritable = volume.NotWritableReason is null;
-            if (Device != volume.Device || _isWritable != isWritable) (Counted, Form) = (false, null);
+            if (Device != volume.Device || _isWritable != isWritable) (Counted, Layout) = (false, null);
             (Device, _isWritable) = (volume.Device, isWritable);
         }
     }
@@ -96,7 +96,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     /// <summary>Forces the disk usage to be measured again. Called when the folder is unavailable.</summary>
     internal void Invalidate()
     {
-        lock (_lock) (Counted, Form) = (false, null);
+        lock (_lock) (Counted, Layout) = (false, null);
     }
 
     /// <summary>

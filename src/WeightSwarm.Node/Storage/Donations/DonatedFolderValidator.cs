@@ -8,13 +8,13 @@ internal sealed class DonatedFolderValidator(
     NodeId self, string stateFolder, IVolumeInspector volumes, DonatedFolderProbe probe)
 {
     /// <summary>The default donated folder: the only one inside the state folder that may be donated.</summary>
-    internal string DefaultPath { get; } = Path.Combine(DonatedFolderPaths.Resolve(stateFolder), "donation");
+    internal string DefaultPath { get; } = Path.Combine(RealPaths.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
 
 
 
-    private readonly string _state = DonatedFolderPaths.Resolve(stateFolder);
+    private readonly string _state = RealPaths.Resolve(stateFolder);
 
 
     /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>
@@ -55,24 +55,6 @@ internal sealed class DonatedFolderValidator(
                 : $"Donate at most {ByteSize.FormatAtMost(maxQuota)} ({maxQuota} bytes)"));
     }
 
-    /// <summary>Detects the file layout of a donated folder that already has a marker file.</summary>
-    /// <exception cref="InvalidDataException">The marker cannot be read.</exception>
-    internal DonatedFolderLayout DetectLayout(string path, bool isWritable)
-    {
-        if (DonatedFolderMarkerFile.Read(path) is { CutFiles: true }) return DonatedFolderLayout.SliceFiles;
-        // The other two layouts are read in the same way.
-        if (!isWritable) return DonatedFolderLayout.Sparse;
-        try
-        {
-            return volumes.SupportsSparseFiles(path) ? DonatedFolderLayout.Sparse : DonatedFolderLayout.FullyAllocated;
-        }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
-        {
-            // The volume is full, so nothing can be stored whatever the layout.
-            return DonatedFolderLayout.Sparse;
-        }
-    }
-
     /// <summary>
     /// Rejects a folder that another node uses, or that has unrelated files where this node would store its data.
     /// </summary>
@@ -80,7 +62,7 @@ internal sealed class DonatedFolderValidator(
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
         ownId = null;
-        if (!Directory.Exists(path)) return Path.Exists(path) ? RejectNotAFolder(path) : null;
+        if (!Directory.Exists(path)) return Path.Exists(path) ? DonateResult.RejectNotAFolder(path) : null;
         DonatedFolderMarkerFile? marker;
         try
         {
@@ -115,7 +97,7 @@ internal sealed class DonatedFolderValidator(
     {
         var (path, others) = (folder.Path, all.RemoveAll(donation => donation.Path == folder.Path));
         if ((CheckOverlap(path, others) ?? folder.Rejection) is { } rejection) return rejection;
-        if (volumes.GetVolume(path) is not { } volume) return RejectNotAFolder(path);
+        if (volumes.GetVolume(path) is not { } volume) return DonateResult.RejectNotAFolder(path);
         if (others.FirstOrDefault(other => other.Id == folder.Marker?.Donation) is { } same
             && RejectSameFolder(path, same) is { } alias) return alias;
         if (folder.Marker is { } marker && all.Any(known => known.Path == path && known.Id != marker.Donation))
@@ -163,7 +145,4 @@ internal sealed class DonatedFolderValidator(
     private static DonateResult RejectOverlap(string message) => DonateResult.Reject(DonateOutcome.Overlaps, message);
 
     private static DonateResult RejectNotOurs(string message) => DonateResult.Reject(DonateOutcome.NotOurs, message);
-
-    private static DonateResult RejectNotAFolder(string path) =>
-        DonateResult.Reject(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
 }

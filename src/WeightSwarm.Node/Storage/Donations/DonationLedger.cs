@@ -11,13 +11,12 @@ internal sealed class DonationLedger
 {
     private readonly Lock _lock = new();
     private readonly DonatedFolderStore _store;
-    private readonly DonatedFolderValidator _rules;
+    private readonly DonatedFolderValidator _validator;
     private readonly DonatedFolderProbe _probe;
     private readonly NodeId _self;
     private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
-    private readonly long _started;
-    private readonly Dictionary<Guid, DonatedFolderUsageTracker> _accounts = [];
+    private readonly DonatedSpaceAccounts _accounts;
     private ImmutableArray<Donation> _donations;
 
     /// <summary>
@@ -27,11 +26,12 @@ internal sealed class DonationLedger
     public DonationLedger(
         DonatedFolderStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
-        (_store, _self, _volumes, _time, _started) = (store, self, volumes, time, time.GetTimestamp());
+        (_store, _self, _volumes, _time) = (store, self, volumes, time);
         _probe = new DonatedFolderProbe(self, volumes);
-        _rules = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
+        _validator = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
+        _accounts = new DonatedSpaceAccounts(_probe, volumes, time);
         _donations = [.. store.List()];
-        foreach (var donation in _donations) _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
+        foreach (var donation in _donations) _accounts.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
     }
 
@@ -70,12 +70,12 @@ internal sealed class DonationLedger
     }
 
     /// <summary>The folder that is donated when none is named.</summary>
-    internal string DefaultPath => Container.IsCurrent && !_donations.Any(d => d.Path == _rules.DefaultPath)
-        ? Container.DataFolder : _rules.DefaultPath;
+    internal string DefaultPath => Container.IsCurrent && !_donations.Any(d => d.Path == _validator.DefaultPath)
+        ? Container.DataFolder : _validator.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
     internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonatedFolder folder) =>
-        DonateResult.RejectUnlessPersistent(folder.Path) ?? _rules.CheckTakeOver(quotaBytes, folder, _donations);
+        DonateResult.RejectUnlessPersistent(folder.Path) ?? _validator.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
     /// Makes an existing donated folder that no daemon is using belong to this node. The change is on disk when the
@@ -91,7 +91,7 @@ internal sealed class DonationLedger
             if (known is null && FindMoved(_probe.ReadOwnId(folder.Path)) is { } moved)
                 return Move(moved, folder.Path, quotaBytes, replaced: null);
             // A copy of a donation that is still in use becomes a donation of its own.
-            var id = known?.Id ?? (folder.Marker is { } old && !_accounts.ContainsKey(old.Donation)
+            var id = known?.Id ?? (folder.Marker is { } old && _accounts.Find(old.Donation) is null
                 ? old.Donation : Guid.NewGuid());
             var marker = DonatedFolderMarkerFile.Create(_self, id) with
             {
@@ -104,7 +104,7 @@ internal sealed class DonationLedger
             var donation = new Donation(
                 id, folder.Path, quotaBytes, _volumes.GetVolume(folder.Path)?.ReserveBytes ?? 0,
                 known?.CreatedMs ?? _time.GetUtcNow().ToUnixTimeMilliseconds(), Returning: false);
-            _accounts.TryAdd(id, new DonatedFolderUsageTracker(id));
+            if (_accounts.Find(id) is null) _accounts.Open(id);
             Save(donation);
             return CreateResult(DonateOutcome.Created, donation, $"took over {folder.Path}");
         }
@@ -122,7 +122,7 @@ internal sealed class DonationLedger
             // Resolving the path would hang if its volume does.
             if (_donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted)) is { } exact)
                 return exact;
-            var real = DonatedFolderPaths.Resolve(wanted);
+            var real = RealPaths.Resolve(wanted);
             return _donations.FirstOrDefault(d => d.Path == real)
                 ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
         }
@@ -137,10 +137,10 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var real = DonatedFolderPaths.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
-            if (_volumes.GetVolume(DonatedFolderPaths.FindNearestExisting(real)) is not { } volume) return 0;
-            var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
-                .ToList();
+            var real = RealPaths.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
+            if (_volumes.GetVolume(RealPaths.FindNearestExisting(real)) is not { } volume) return 0;
+            var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device)
+                .Select(_accounts.ComputeStatus).ToList();
             var own = here.FirstOrDefault(
                 s => s.Donation.Path == real || s.Donation.Path == Path.Combine(real, ServiceSandbox.Subfolder));
             var committed = here.Where(s => s != own).Sum(s => Math.Max(0, s.Donation.QuotaBytes - s.UsedBytes));
@@ -154,7 +154,7 @@ internal sealed class DonationLedger
     /// </summary>
     public void RecoverDefault()
     {
-        var path = _rules.DefaultPath;
+        var path = _validator.DefaultPath;
         if (_donations.Any(d => d.Path == path) || _probe.ReadOwnMarker(path) is not { } marker) return;
         Donate(Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
     }
@@ -162,7 +162,7 @@ internal sealed class DonationLedger
     /// <summary>Updates the default donated folder's path after the state folder has been moved or copied.</summary>
     public void FollowStateFolder()
     {
-        var path = _rules.DefaultPath;
+        var path = _validator.DefaultPath;
         lock (_lock)
         {
             if (_donations.Any(d => d.Path == path) || _probe.ReadOwnId(path) is not { } id
@@ -175,13 +175,14 @@ internal sealed class DonationLedger
     /// <summary>Returns the current status of every donation, oldest first.</summary>
     public ImmutableArray<DonatedFolderStatus> GetStatus()
     {
-        lock (_lock) return [.. _donations.Select(ComputeStatus)];
+        lock (_lock) return [.. _donations.Select(_accounts.ComputeStatus)];
     }
 
     /// <summary>Returns the current status of a donation; null if it is unknown.</summary>
     public DonatedFolderStatus? GetStatus(Guid id)
     {
-        lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? ComputeStatus(donation) : null;
+        lock (_lock)
+            return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? _accounts.ComputeStatus(donation) : null;
     }
 
     /// <summary>Total quota of the donated folders, except those being given back or on a failing disk.</summary>
@@ -202,7 +203,7 @@ internal sealed class DonationLedger
 
     public bool UsesSliceFiles(Guid donation)
     {
-        lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == DonatedFolderLayout.SliceFiles;
+        lock (_lock) return _accounts.Find(donation)?.Layout == DonatedFolderLayout.SliceFiles;
     }
 
     /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
@@ -227,7 +228,7 @@ internal sealed class DonationLedger
 
     internal void SetMetadataBacklog(Guid donation, long bytes)
     {
-        lock (_lock) _accounts.GetValueOrDefault(donation)?.MetadataBacklogBytes = bytes;
+        lock (_lock) _accounts.Find(donation)?.MetadataBacklogBytes = bytes;
     }
 
     /// <summary>
@@ -237,7 +238,7 @@ internal sealed class DonationLedger
     /// </summary>
     public void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
     {
-        lock (_lock) _accounts.GetValueOrDefault(donation)?.BackOff(Elapsed, initialBackoff, maxBackoff);
+        lock (_lock) _accounts.BackOff(donation, initialBackoff, maxBackoff);
     }
 
     /// <summary>
@@ -245,15 +246,13 @@ internal sealed class DonationLedger
     /// </summary>
     public void OnWriteSucceeded(Guid donation)
     {
-        lock (_lock) _accounts.GetValueOrDefault(donation)?.ResetBackoff();
+        lock (_lock) _accounts.Find(donation)?.ResetBackoff();
     }
 
     /// <summary>Adjusts a donation's usage after a file was written (positive) or deleted (negative).</summary>
     public void AddUsed(Guid donation, long deltaBytes)
     {
-        lock (_lock)
-            if (_accounts.TryGetValue(donation, out var account))
-                account.Adjust(deltaBytes, reserved: 0);
+        lock (_lock) _accounts.Find(donation)?.Adjust(deltaBytes, reserved: 0);
     }
 
     /// <summary>
@@ -303,7 +302,7 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var device = _accounts.GetValueOrDefault(donation)?.Device;
+            var device = _accounts.Find(donation)?.Device;
             var drain = new FailedDiskEvacuation(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
                 .Where(d => d.Id == donation || device is not null && _accounts[d.Id].Device == device)
@@ -316,7 +315,7 @@ internal sealed class DonationLedger
     private long? Recount(Guid donation, CancellationToken cancellation)
     {
         DonatedFolderUsageTracker? account;
-        lock (_lock) account = _accounts.GetValueOrDefault(donation);
+        lock (_lock) account = _accounts.Find(donation);
         if (account is null || GetStatus(donation) is not { State: not DonatedFolderState.Away } status) return null;
         try
         {
@@ -335,7 +334,7 @@ internal sealed class DonationLedger
     /// </summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
-            ? existing : ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(path));
+            ? existing : ServiceSandbox.ResolveServiceFolder(RealPaths.Resolve(path));
 
     /// <summary>Returns the donation with this id if it is no longer at its recorded path.</summary>
     private Donation? FindMoved(Guid? id) =>
@@ -345,9 +344,9 @@ internal sealed class DonationLedger
     {
         var others = _donations.RemoveAll(d => d == old || d == replaced);
         if (_probe.GetVolume(path) is not { } volume)
-            return DonateResult.Reject(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
-        if ((_rules.CheckOverlap(path, others) ?? _rules.CheckSize(quota, path, volume, others)) is { } rejection)
-            return rejection;
+            return DonateResult.RejectNotAFolder(path);
+        var rejection = _validator.CheckOverlap(path, others) ?? _validator.CheckSize(quota, path, volume, others);
+        if (rejection is not null) return rejection;
         if (replaced is not null) Remove(replaced);
         var donation = old.Renew(quota, volume.ReserveBytes, deadlineMs: null) with { Path = path };
         Save(donation);
@@ -362,14 +361,14 @@ internal sealed class DonationLedger
 
     private DonateResult Create(long quota, string path, Donation? replaced)
     {
-        var ancestor = DonatedFolderPaths.FindNearestExisting(path);
+        var ancestor = RealPaths.FindNearestExisting(path);
         if (_volumes.GetVolume(ancestor) is not { } volume)
-            return DonateResult.Reject(DonateOutcome.BadPath, $"{ancestor} is not a folder: choose another path");
+            return DonateResult.RejectNotAFolder(ancestor);
         Guid? ownId = null;
         var others = _donations.RemoveAll(d => d == replaced);
-        var rejection = _rules.CheckOverlap(path, others)
-            ?? _rules.CheckContents(quota, path, others, out ownId)
-            ?? _rules.CheckSize(quota, path, volume, others);
+        var rejection = _validator.CheckOverlap(path, others)
+            ?? _validator.CheckContents(quota, path, others, out ownId)
+            ?? _validator.CheckSize(quota, path, volume, others);
         if (rejection is not null) return rejection;
 
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -378,7 +377,7 @@ internal sealed class DonationLedger
         if (DonatedFolderSetup.Create(donation, _self, _volumes) is { } reason)
             return DonateResult.RejectNotWritable(path, reason);
         if (replaced is not null) Remove(replaced);
-        _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
+        _accounts.Open(donation.Id);
         Save(donation);
         return CreateResult(
             DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}{DescribeReplaced(replaced)}");
@@ -389,7 +388,8 @@ internal sealed class DonationLedger
         var (_, fault, volume, _) = _probe.Examine(known);
         if (volume is null)
             return DonateResult.Reject(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
-        if (_rules.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection) return rejection;
+        if (_validator.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection)
+            return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
         _accounts[donation.Id].ResetBackoff();
@@ -403,7 +403,7 @@ internal sealed class DonationLedger
         if (known is null)
             return DonateResult.Reject(
                 DonateOutcome.NotFound, $"{path} is not a donation of this node: see `weightswarm donations`");
-        var status = ComputeStatus(known);
+        var status = _accounts.ComputeStatus(known);
         var isAway = status.State == DonatedFolderState.Away;
         // A folder that merely cannot be opened is still there to be emptied, unless the owner insists.
         if (isAway && (known.Returning || !status.Fault!.IsTemporary))
@@ -427,7 +427,7 @@ internal sealed class DonationLedger
     }
 
     private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message) =>
-        DonateResult.Accept(outcome, ComputeStatus(donation), message);
+        DonateResult.Accept(outcome, _accounts.ComputeStatus(donation), message);
 
     private void Remove(Donation donation)
     {
@@ -441,56 +441,5 @@ internal sealed class DonationLedger
         _store.Save(donation);
         var older = _donations.FirstOrDefault(d => d.Id == donation.Id);
         _donations = older is null ? _donations.Add(donation) : _donations.Replace(older, donation);
-    }
-
-    private DonatedFolderStatus ComputeStatus(Donation donation)
-    {
-        var account = _accounts[donation.Id];
-        var (state, fault, volume, generation) = _probe.Examine(donation);
-        if (volume is null) return CreateAwayStatus(account, donation, fault!);
-        var isWritable = volume.NotWritableReason is null;
-        account.SetVolume(volume);
-        try
-        {
-            if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Form ??= _rules.DetectLayout(donation.Path, isWritable);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            return CreateAwayStatus(account, donation, DonatedFolderFault.FromReadError(donation.Path, e));
-        }
-
-        var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
-        var available = Math.Min(
-            donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
-            volume.FreeBytes - volume.ReserveBytes - onVolume);
-        var isPresent = state == DonatedFolderState.Present;
-        if (isPresent)
-            fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonatedFolderFault.BackingOff
-                : account.Form == DonatedFolderLayout.FullyAllocated ? DonatedFolderFault.NoSparseFiles(donation.Path)
-                : null;
-        return new DonatedFolderStatus(
-            donation, state, fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes, volume.FreeBytes,
-            isPresent && fault is null ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
-        {
-            MetadataBacklogBytes = account.MetadataBacklogBytes,
-            MetadataAvailableBytes = Math.Max(0, available),
-            IsSuspended = isPresent && fault is not null,
-            Volume = volume.Device,
-            IsWritable = isWritable,
-            Generation = generation,
-            NeedsRecount = account.NeedsRecount,
-        };
-    }
-
-    private TimeSpan Elapsed => _time.GetElapsedTime(_started);
-
-    private static DonatedFolderStatus CreateAwayStatus(
-        DonatedFolderUsageTracker account, Donation donation, DonatedFolderFault fault)
-    {
-        account.Invalidate();
-        return new DonatedFolderStatus(
-            donation, DonatedFolderState.Away, fault, account.UsedBytes, account.ReservedBytes, 0, 0,
-            AvailableBytes: 0);
     }
 }

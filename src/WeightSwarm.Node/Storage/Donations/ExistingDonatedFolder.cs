@@ -17,10 +17,10 @@ internal sealed record ExistingDonatedFolder(
     /// </summary>
     public static string Locate(string path)
     {
-        var real = DonatedFolderPaths.Resolve(path);
+        var real = RealPaths.Resolve(path);
         var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
         return Directory.Exists(nested) && !DonatedFolderStructure.IsDonation(real)
-            ? DonatedFolderPaths.Resolve(nested) : real;
+            ? RealPaths.Resolve(nested) : real;
     }
 
     /// <summary>

@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Content.Models;
-
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
@@ -26,9 +24,6 @@ internal sealed class SliceStateMachine
         _sets = [.. Enum.GetValues<SliceState>().Select(state =>
             SliceSet.Create(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
     }
-
-    public static SliceStateMachine CreateAllMissing(Entry entry) =>
-        new(entry.Model, entry.Slices, SliceSet.Empty, SliceSet.Empty, SliceSet.Empty);
 
     public SliceState this[int slice] => _states[slice];
 
