@@ -33,8 +33,8 @@ internal sealed partial class PortMapper(
         {
             var now = clock.Now.MonotonicMs;
             var ports = (
-                Gossip: options.AnnouncedGossipPort ?? GetExternalPort(server.Port),
-                Torrent: GetExternalPort(engine.Engine.ListenPort));
+                Gossip: options.AnnouncedGossipPort ?? engine.Engine.GetExternalPort(server.Port),
+                Torrent: engine.Engine.GetExternalPort(engine.Engine.ListenPort));
             var publicAddress = await inbox.QueryAsync(core => core?.PublicIPv4, stopping);
             address ??= publicAddress;
             // A new public address means that the router restarted and lost its mappings. Some providers show each peer
@@ -57,8 +57,6 @@ internal sealed partial class PortMapper(
             await clock.WaitForPollAsync(_pollInterval, stopping);
         }
     }
-
-    private int? GetExternalPort(int port) => engine.Engine.GetExternalPort(port);
 
     [LoggerMessage(1021, LogLevel.Information,
         "The router forwards port {Gossip} for gossip and port {Torrent} for BitTorrent (0: none)")]

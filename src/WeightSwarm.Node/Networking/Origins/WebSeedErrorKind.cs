@@ -3,7 +3,6 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// <summary>The reason an HTTP request to a model's download origin failed.</summary>
 internal enum WebSeedErrorKind
 {
-    None,
     /// <summary>HTTP 429: too many requests.</summary>
     Busy,
     /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>

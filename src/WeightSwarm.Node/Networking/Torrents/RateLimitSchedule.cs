@@ -23,8 +23,6 @@ internal sealed class RateLimitSchedule
     /// <summary>Creates a schedule, moving the default rule to the end.</summary>
     public RateLimitSchedule(IEnumerable<RateLimitRule> rules) => Rules = [.. rules.OrderBy(r => r.Windows.IsEmpty)];
 
-    public static RateLimitSchedule Unlimited { get; } = new([]);
-
     /// <summary>The rules in evaluation order; the default is last.</summary>
     public ImmutableArray<RateLimitRule> Rules { get; }
 

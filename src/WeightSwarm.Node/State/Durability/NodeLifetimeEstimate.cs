@@ -5,10 +5,7 @@ namespace WeightSwarm.Node.State.Durability;
 /// <param name="Departed">Number of those that left permanently.</param>
 /// <param name="NodeDays">Total days observed, summed over all nodes.</param>
 /// <param name="Days">Days since the first observation.</param>
-internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days)
-{
-    public static NodeLifetimeObservations Empty { get; } = new(0, 0, 0, 0);
-}
+internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days);
 
 /// <summary>
 /// Estimates how long a node stays in the network on average: observed node-days divided by departures. This is the

@@ -12,17 +12,13 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record FailedAuditEvidence(ReplicaKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
 
 /// <summary>Persists the results of the audits that this node runs on peers' replicas. Thread-safe.</summary>
-internal sealed class AuditResultStore
+internal sealed class AuditResultStore(Database database)
 {
     /// <summary>Maximum number of failed audit responses kept as evidence; the newest are kept.</summary>
     public const int MaxEvidence = 64;
 
-    private readonly Database _database;
-
-    internal AuditResultStore(Database database) => _database = database;
-
     public IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Load() =>
-        _database.Read(session => session.Query(
+        database.Read(session => session.Query(
         "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
         row => KeyValuePair.Create(
@@ -46,7 +42,7 @@ internal sealed class AuditResultStore
     {
         var all = updates.ToList();
         if (all.Count == 0) return;
-        _database.Write(session =>
+        database.Write(session =>
         {
             session.ExecuteEach(
                 "DELETE FROM audit_copy WHERE holder = $holder AND model = $model AND slice = $slice",
@@ -57,12 +53,11 @@ internal sealed class AuditResultStore
                 "$holder, $model, $slice, $passed, $failed, $fault, $denied, $denied_start, $restart, $since, " +
                 "$passes, $fails, $unclear, $offline)",
                 all.Where(k => k.Audits is not null), k => ToParameters(k.Copy, k.Audits!));
-            return true;
         });
     }
 
     /// <summary>Stores a failed audit response as evidence, replacing any earlier one for the same replica.</summary>
-    public void SaveEvidence(FailedAuditEvidence evidence) => _database.Write(session =>
+    public void SaveEvidence(FailedAuditEvidence evidence) => database.Write(session =>
     {
         session.Execute(
             "INSERT OR REPLACE INTO audit_evidence (holder, model, slice, at_ms, fault, challenge, answer) " +

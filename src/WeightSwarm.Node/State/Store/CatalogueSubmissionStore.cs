@@ -19,19 +19,15 @@ internal enum CatalogueSubmissionRestriction
 }
 
 /// <summary>Durable, thread-safe queue of local models to submit to the current network's catalogue.</summary>
-internal sealed class CatalogueSubmissionStore
+internal sealed class CatalogueSubmissionStore(Database database)
 {
-    private readonly Database _database;
-
-    internal CatalogueSubmissionStore(Database database) => _database = database;
-
     /// <summary>Whether the queue has no submissions, either pending or rejected.</summary>
-    public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
+    public bool IsEmpty => database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
     /// <summary>Lists the queued submissions, oldest first.</summary>
     public IReadOnlyList<PendingCatalogueSubmission> List() =>
     [
-        .. _database.Read(session => session.Query(
+        .. database.Read(session => session.Query(
             "SELECT entry, offered_ms, overrides_ms, refusal FROM offer ORDER BY position",
             row => RecordBodyCodec.ParseEntry(row.ReadBytes(0)) is { } entry
                 ? new PendingCatalogueSubmission(
@@ -40,33 +36,24 @@ internal sealed class CatalogueSubmissionStore
     ];
 
     /// <summary>Lists the models submitted to the catalogue that still have files on this node.</summary>
-    public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
+    public IReadOnlyList<Hash256> ListHeld() => database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
     /// <summary>Queues models for the catalogue. A model that is already queued is updated in place.</summary>
-    public void Save(IEnumerable<PendingCatalogueSubmission> offers) => _database.Write(session =>
-    {
-        Save(session, offers);
-        return true;
-    });
+    public void Save(IEnumerable<PendingCatalogueSubmission> offers) =>
+        database.Write(session => Save(session, offers));
 
-    public void Remove(IEnumerable<Hash256> models) => _database.Write(session =>
-    {
-        session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]);
-        return true;
-    });
+    public void Remove(IEnumerable<Hash256> models) => database.Write(session =>
+        session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]));
 
     public IReadOnlyDictionary<Hash256, CatalogueSubmissionRestriction> GetRestrictions() =>
-        _database.Read(session => session.Query(
+        database.Read(session => session.Query(
         "SELECT model, restriction FROM offer_restriction",
         row => (row.ReadHash(0), (CatalogueSubmissionRestriction)row.GetInt32(1))))
         .ToDictionary();
 
-    public void Restrict(Hash256 model, CatalogueSubmissionRestriction restriction) => _database.Write(session =>
-    {
-        Restrict(session, [new(model, restriction)]);
-        return true;
-    });
+    public void Restrict(Hash256 model, CatalogueSubmissionRestriction restriction) =>
+        database.Write(session => Restrict(session, [new(model, restriction)]));
 
     internal static void Restrict(
         SqlSession session, IEnumerable<KeyValuePair<Hash256, CatalogueSubmissionRestriction>> models) =>

@@ -61,6 +61,13 @@ internal sealed class Database : IDisposable
             });
     }
 
+    /// <inheritdoc cref="Write{T}"/>
+    internal void Write(Action<SqlSession> work) => Write(session =>
+    {
+        work(session);
+        return true;
+    });
+
     /// <summary>Runs one statement in its own transaction and returns the number of rows changed.</summary>
     internal int Write(string sql, params (string Name, object? Value)[] values) =>
         Write(session => session.Execute(sql, values));

@@ -9,14 +9,10 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record StoredDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs);
 
 /// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>
-internal sealed class DeclineRuleStore
+internal sealed class DeclineRuleStore(Database database)
 {
-    private readonly Database _database;
-
-    internal DeclineRuleStore(Database database) => _database = database;
-
     /// <summary>Loads the rules, ordered by number.</summary>
-    public IReadOnlyList<StoredDeclineRule> Load() => _database.Read(session => session.Query(
+    public IReadOnlyList<StoredDeclineRule> Load() => database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms FROM decline_rule ORDER BY number",
         row => new StoredDeclineRule(
             row.GetInt32(0),
@@ -31,7 +27,7 @@ internal sealed class DeclineRuleStore
             row.GetInt64(6))));
 
     /// <summary>Adds a rule durably and returns its number.</summary>
-    public int Add(ModelDeclineRule rule, long sinceMs) => _database.Write(session =>
+    public int Add(ModelDeclineRule rule, long sinceMs) => database.Write(session =>
     {
         session.Execute(
             "INSERT INTO decline_rule (licence, larger_than, name, hazard, reason, since_ms) "
@@ -45,7 +41,7 @@ internal sealed class DeclineRuleStore
     /// Removes a rule durably; returns false if there is none with that number. If the rule was created when the owner
     /// stopped sharing a model, that model may be shared again.
     /// </summary>
-    public bool Remove(int number) => _database.Write(session =>
+    public bool Remove(int number) => database.Write(session =>
     {
         var models = session.Execute(
             $"DELETE FROM meta WHERE key GLOB '{NoLongerSharedModelStore.Prefix}*' AND value = $number",

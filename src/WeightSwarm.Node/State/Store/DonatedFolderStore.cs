@@ -1,20 +1,13 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Stores the folders whose disk space this node donates to the network. Thread-safe.</summary>
-internal sealed class DonatedFolderStore
+internal sealed class DonatedFolderStore(Database database, LocalModelFolderStore models, TimeProvider time)
 {
-    private readonly Database _database;
-    private readonly LocalModelFolderStore _models;
-    private readonly TimeProvider _time;
-
-    internal DonatedFolderStore(Database database, LocalModelFolderStore models, TimeProvider time) =>
-        (_database, _models, _time) = (database, models, time);
-
     /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
     public required CachedSliceStore Cache { get; init; }
 
     /// <summary>Lists all donated folders, oldest first.</summary>
-    public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(
+    public IReadOnlyList<Donation> List() => database.Read(session => session.Query(
         "SELECT id, path, quota_bytes, reserve_bytes, created_ms, is_returning, since_ms, reason, deadline_ms " +
         "FROM donation LEFT JOIN donation_drain ON donation_drain.donation = donation.id " +
         "LEFT JOIN donation_deadline ON donation_deadline.donation = donation.id ORDER BY created_ms, path",
@@ -29,7 +22,7 @@ internal sealed class DonatedFolderStore
     /// Durably adds the donated folder, or replaces the one with the same id. If its path has changed, its models move
     /// with it and are scrubbed first, because the new folder may be an incomplete copy.
     /// </summary>
-    public void Save(Donation donation) => _database.Write(session =>
+    public void Save(Donation donation) => database.Write(session =>
     {
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation.Id));
         if (session.QueryOne("SELECT path FROM donation WHERE id = $id", row => row.GetString(0), id) is { } old
@@ -38,7 +31,7 @@ internal sealed class DonatedFolderStore
             foreach (var key in ListModels(session, donation.Id))
                 LocalModelFolderStore.Move(
                     session, key, Path.Join(donation.Path, Path.GetRelativePath(old, key.Folder)));
-            session.SetMeta(ScrubStateStore.GetRereadKey(donation.Id), _time.GetUtcNow().ToUnixTimeMilliseconds());
+            session.SetMeta(ScrubStateStore.GetRereadKey(donation.Id), time.GetUtcNow().ToUnixTimeMilliseconds());
         }
         session.Execute(
             "INSERT INTO donation (id, path, quota_bytes, reserve_bytes, created_ms, is_returning) " +
@@ -57,14 +50,13 @@ internal sealed class DonatedFolderStore
             session.Execute(
                 "INSERT INTO donation_deadline (donation, deadline_ms) VALUES ($id, $deadline)",
                 id, ("$deadline", deadline));
-        return true;
     });
 
     /// <summary>
     /// Returns the expected range of the counter in a donated folder's marker file, which is used to detect rollbacks;
     /// 0 at first. The bounds differ only while the file is being rewritten, or after that was interrupted.
     /// </summary>
-    public (long Min, long Max) GetGenerations(Guid id) => _database.Read(session =>
+    public (long Min, long Max) GetGenerations(Guid id) => database.Read(session =>
     {
         var max = session.Scalar(
             "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id))) ?? 0;
@@ -75,7 +67,7 @@ internal sealed class DonatedFolderStore
     /// Durably saves the expected range of the counter in a donated folder's marker file, which is used to detect
     /// rollbacks.
     /// </summary>
-    public void SaveGenerations(Guid id, long min, long max) => _database.Write(session =>
+    public void SaveGenerations(Guid id, long min, long max) => database.Write(session =>
     {
         session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);
         return session.Execute(
@@ -84,14 +76,14 @@ internal sealed class DonatedFolderStore
             ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", max));
     });
 
-    public bool HasModels(Guid id) => _database.Read(session => ListModels(session, id).Count > 0);
+    public bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
 
     /// <summary>
     /// Forgets a donated folder and everything recorded about its models, including pending deletions.
     /// </summary>
-    public void Delete(Guid id) => _database.Write(session =>
+    public void Delete(Guid id) => database.Write(session =>
     {
-        foreach (var key in ListModels(session, id)) _models.Remove(session, key);
+        foreach (var key in ListModels(session, id)) models.Remove(session, key);
         session.SetMeta(GetMinGenerationKey(id), null);
         session.SetMeta(ScrubStateStore.GetRereadKey(id), null);
         return session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));

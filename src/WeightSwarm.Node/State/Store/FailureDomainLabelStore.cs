@@ -11,20 +11,16 @@ internal sealed record FailureDomainLabels(string Operator, string Site, uint As
 }
 
 /// <summary>Stores the node's failure domain labels. Thread-safe.</summary>
-internal sealed class FailureDomainLabelStore
+internal sealed class FailureDomainLabelStore(Database database)
 {
-    private readonly Database _database;
-
-    internal FailureDomainLabelStore(Database database) => _database = database;
-
     /// <summary>Returns the node's failure domain labels; initially <see cref="FailureDomainLabels.None"/>.</summary>
-    public FailureDomainLabels Get() => _database.Read(session => session.QueryOne(
+    public FailureDomainLabels Get() => database.Read(session => session.QueryOne(
         "SELECT operator, site, asn, country FROM label",
         row => new FailureDomainLabels(row.GetString(0), row.GetString(1), (uint)row.GetInt64(2), row.GetString(3))))
         ?? FailureDomainLabels.None;
 
     /// <summary>Durably replaces the node's failure domain labels.</summary>
-    public void Save(FailureDomainLabels labels) => _database.Write(session => session.Execute(
+    public void Save(FailureDomainLabels labels) => database.Write(session => session.Execute(
         "INSERT OR REPLACE INTO label (id, operator, site, asn, country) VALUES (1, $operator, $site, $asn, $country)",
         ("$operator", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),
         ("$country", labels.Country)));

@@ -19,18 +19,10 @@ internal sealed record StoredRecord(StoredRecordKey Register, ulong Seq, long Ex
 /// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the protocol
 /// state machine decides which of two conflicting records wins. Thread-safe.
 /// </summary>
-internal sealed class GossipRecordStore
+internal sealed class GossipRecordStore(Database database)
 {
-    private readonly Database _database;
-
-    internal GossipRecordStore(Database database) => _database = database;
-
     /// <summary>Writes records in one transaction. A later record replaces an earlier one with the same key.</summary>
-    public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
-    {
-        Upsert(session, records);
-        return true;
-    });
+    public void Upsert(IEnumerable<StoredRecord> records) => database.Write(session => Upsert(session, records));
 
     internal static void Upsert(SqlSession session, IEnumerable<StoredRecord> records) =>
         session.ExecuteEach(
@@ -44,7 +36,7 @@ internal sealed class GossipRecordStore
                 ("$expires", record.ExpiresMs), ("$envelope", record.Envelope.ToArray())]);
 
     /// <summary>Loads all gossip records, ordered by author, kind and subject.</summary>
-    public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
+    public IReadOnlyList<StoredRecord> LoadAll() => database.Read(session => session.Query(
         "SELECT author, kind, subject, seq, expires_ms, envelope FROM record ORDER BY author, kind, subject",
         row => new StoredRecord(
             new StoredRecordKey(row.ReadNodeId(0), (uint)row.GetInt64(1), row.ReadBytes(2)),
@@ -53,19 +45,15 @@ internal sealed class GossipRecordStore
     /// <summary>
     /// Loads the signed bytes of all records of one kind, including those that expired while the daemon was stopped.
     /// </summary>
-    public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
+    public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => database.Read(session => session.Query(
         "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.ReadBytes(0), ("$kind", (int)kind)));
 
-    public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
+    public long Count() => database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
 
     /// <summary>Removes the gossip records with these keys in one transaction.</summary>
-    public void Delete(IEnumerable<StoredRecordKey> registers) => _database.Write(session =>
-    {
-        session.ExecuteEach(
-            "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers,
-            ToKeyParameters);
-        return true;
-    });
+    public void Delete(IEnumerable<StoredRecordKey> registers) => database.Write(session => session.ExecuteEach(
+        "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers,
+        ToKeyParameters));
 
     private static (string Name, object? Value)[] ToKeyParameters(StoredRecordKey register) => [
         ("$author", register.Author.Hash.ToArray()), ("$kind", (long)register.Kind),

@@ -24,23 +24,18 @@ internal sealed record CachedFileHashes(
 /// Caches the file hashes of an unfinished <c>add</c> command, so that a retry need not read the files again. Entries
 /// expire after <see cref="MaxAge"/>. Thread-safe.
 /// </summary>
-internal sealed class ImportHashCache
+internal sealed class ImportHashCache(Database database, TimeProvider time)
 {
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
     private const string KeyCondition = "torrent = $torrent AND piece_length = $length AND padded = $padded";
 
-    private readonly Database _database;
-    private readonly TimeProvider _time;
-
-    internal ImportHashCache(Database database, TimeProvider time) => (_database, _time) = (database, time);
-
     /// <summary>Deletes all expired cache entries, then loads the file hashes cached under a key.</summary>
-    public IReadOnlyList<CachedFileHashes> Load(ImportHashCacheKey key) => _database.Write(session =>
+    public IReadOnlyList<CachedFileHashes> Load(ImportHashCacheKey key) => database.Write(session =>
     {
         session.Execute(
             "DELETE FROM ingest WHERE done_ms < $oldest",
-            ("$oldest", (_time.GetUtcNow() - MaxAge).ToUnixTimeMilliseconds()));
+            ("$oldest", (time.GetUtcNow() - MaxAge).ToUnixTimeMilliseconds()));
         return session.Query(
             "SELECT path, bytes, mtime_ns, ctime_ns, inode, sha256, root, pieces_v1, layer FROM ingest " +
             $"WHERE {KeyCondition} ORDER BY path",
@@ -51,9 +46,9 @@ internal sealed class ImportHashCache
     });
 
     /// <summary>Caches file hashes in one transaction, replacing entries with the same path.</summary>
-    public void Save(ImportHashCacheKey key, IEnumerable<CachedFileHashes> files) => _database.Write(session =>
+    public void Save(ImportHashCacheKey key, IEnumerable<CachedFileHashes> files) => database.Write(session =>
     {
-        var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         session.ExecuteEach(
             "INSERT OR REPLACE INTO ingest (torrent, piece_length, padded, path, bytes, mtime_ns, ctime_ns, inode, " +
             "sha256, root, pieces_v1, layer, done_ms) VALUES ($torrent, $length, $padded, $path, $bytes, $mtime, " +
@@ -64,12 +59,11 @@ internal sealed class ImportHashCache
                 ("$ctime", file.ChangedNs), ("$inode", SqliteColumnCodec.ToSigned(file.Inode)),
                 ("$sha256", file.Sha256.ToArray()), ("$root", file.Root.ToArray()), ("$v1", file.PiecesV1),
                 ("$layer", file.Layer), ("$now", now)]);
-        return true;
     });
 
     /// <summary>Deletes a torrent's cached file hashes once its <c>add</c> command has finished.</summary>
     public void Delete(string torrent) =>
-        _database.Write("DELETE FROM ingest WHERE torrent = $torrent", ("$torrent", torrent));
+        database.Write("DELETE FROM ingest WHERE torrent = $torrent", ("$torrent", torrent));
 
     private static (string Name, object? Value)[] ToParameters(ImportHashCacheKey key) =>
         [("$torrent", key.Torrent), ("$length", key.PieceLength), ("$padded", key.Padded ? 1 : 0)];

@@ -9,13 +9,10 @@ namespace WeightSwarm.Node.State.Store;
 /// catalogue lists the model. The stored entry defines the slice numbers in all other tables, and is never marked as
 /// withdrawn. Thread-safe.
 /// </summary>
-internal sealed class LocalCatalogueEntryStore
+internal sealed class LocalCatalogueEntryStore(Database database)
 {
-    private readonly Database _database;
     private readonly Lock _lock = new();
     private volatile ImmutableDictionary<Hash256, Entry>? _cache;
-
-    internal LocalCatalogueEntryStore(Database database) => _database = database;
 
     /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
     internal ImmutableDictionary<Hash256, Entry> Snapshot => _cache ?? Load();
@@ -42,7 +39,7 @@ internal sealed class LocalCatalogueEntryStore
     {
         lock (_lock)
         {
-            var removed = _database.Write(
+            var removed = database.Write(
                 "DELETE FROM local_entry WHERE model = $model " +
                 "AND NOT EXISTS (SELECT 1 FROM local_model WHERE model = $model)", ("$model", model.ToArray()));
             if (removed > 0) _cache = Snapshot.Remove(model);
@@ -60,7 +57,7 @@ internal sealed class LocalCatalogueEntryStore
         {
             var stored = Get(entry.ModelId);
             if (AreEqual(stored, entry)) return;
-            _database.Write(session =>
+            database.Write(session =>
             {
                 if (stored is not null && !HaveSameSlices(stored, entry))
                     SliceSizeMigration.Apply(session, stored, entry);
@@ -84,7 +81,7 @@ internal sealed class LocalCatalogueEntryStore
     private ImmutableDictionary<Hash256, Entry> Load()
     {
         lock (_lock)
-            return _cache ??= _database
+            return _cache ??= database
                 .Read(session => session.Query("SELECT entry FROM local_entry", row => row.ReadBytes(0)))
                 .Select(bytes => RecordBodyCodec.ParseEntry(bytes)).OfType<Entry>()
                 .ToImmutableDictionary(entry => entry.ModelId);

@@ -6,7 +6,11 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Identifies a model in one folder. Several folders can each store part of the same model.</summary>
 /// <param name="Model">Model id.</param>
 /// <param name="Folder">The torrent's save folder, as an absolute path.</param>
-internal sealed record LocalModelKey(Hash256 Model, string Folder);
+internal sealed record LocalModelKey(Hash256 Model, string Folder)
+{
+    /// <summary>Returns the SQL parameters <c>$model</c> and <c>$folder</c>.</summary>
+    public (string Name, object? Value)[] ToParameters() => [("$model", Model.ToArray()), ("$folder", Folder)];
+}
 
 /// <summary>
 /// The size, modification time and inode that a file had when it was hashed. Used for the user's own files, which are

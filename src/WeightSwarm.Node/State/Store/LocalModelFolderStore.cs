@@ -7,35 +7,31 @@ namespace WeightSwarm.Node.State.Store;
 /// Stores where each model's files are and which of its parts (slices) are verified. Every change is on disk before the
 /// call returns, so whatever is advertised afterwards survives a crash. Thread-safe.
 /// </summary>
-internal sealed class LocalModelFolderStore
+internal sealed class LocalModelFolderStore(Database database, TimeProvider time)
 {
-    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
+    internal const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
 
     private const string ModelColumns = "id, model, folder, donation";
     private const string FileColumns = "path, bytes, mtime_ns, inode";
 
-    private readonly Database _database;
-    private readonly TimeProvider _time;
     // Guarded by the database lock.
     private HashSet<Hash256>? _ids;
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
 
-    internal LocalModelFolderStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
-
-    internal ModelFolderFlagStore Marks => new(_database);
+    internal ModelFolderFlagStore Marks => new(database);
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
-    internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
+    internal IReadOnlySet<Hash256> ListIds() => database.Read(session =>
         _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
 
-    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) => _database.Read(session => session
+    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) => database.Read(session => session
         .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", ReadModelRow,
             ("$model", model.ToArray()))
         .ConvertAll(row => ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id))));
 
     /// <summary>Lists all local models, ordered by model and folder.</summary>
-    public IReadOnlyList<LocalModelFolder> List() => _database.Read(session =>
+    public IReadOnlyList<LocalModelFolder> List() => database.Read(session =>
     {
         // Use three queries regardless of the number of models, which may be thousands.
         var slices = session
@@ -49,11 +45,11 @@ internal sealed class LocalModelFolderStore
     });
 
     /// <summary>Finds a local model; null if it is not recorded in that folder.</summary>
-    public LocalModelFolder? Find(LocalModelKey key) => _database.Read(session =>
+    public LocalModelFolder? Find(LocalModelKey key) => database.Read(session =>
     {
         var rows = session.Query(
             $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND folder = $folder", ReadModelRow,
-            ToKeyParameters(key));
+            key.ToParameters());
         return rows is [var row] ? ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id)) : null;
     });
 
@@ -63,61 +59,59 @@ internal sealed class LocalModelFolderStore
     /// modification times and inodes of its files are replaced.
     /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
-        _database.Write(session =>
+        database.Write(session =>
     {
         session.Execute(
             "INSERT INTO local_model (model, folder, donation, resume) VALUES ($model, $folder, $donation, x'') " +
             "ON CONFLICT DO NOTHING",
-            [.. ToKeyParameters(key), ("$donation", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null)]);
+            [.. key.ToParameters(), ("$donation", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null)]);
         _ids = null;
         ModelFolderFlagStore.Clear(session, key, ModelFolderFlag.Delete);
         ReplaceFiles(session, key, files);
-        return true;
     });
 
     /// <summary>Removes all rows for a model's folder. The files are not touched.</summary>
-    public void Remove(LocalModelKey key) => _database.Write(session => Remove(session, key));
+    public void Remove(LocalModelKey key) => database.Write(session => Remove(session, key));
 
     internal int Remove(SqlSession session, LocalModelKey key)
     {
         _ids = null;
         foreach (var mark in Enum.GetValues<ModelFolderFlag>()) ModelFolderFlagStore.Clear(session, key, mark);
         return session.Execute(
-            "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
+            "DELETE FROM local_model WHERE model = $model AND folder = $folder", key.ToParameters());
     }
 
     /// <summary>Records that a model's folder is now at another absolute path. The files are not touched.</summary>
-    public void Move(LocalModelKey key, string folder) => _database.Write(session => Move(session, key, folder));
+    public void Move(LocalModelKey key, string folder) => database.Write(session => Move(session, key, folder));
 
     internal static int Move(SqlSession session, LocalModelKey key, string folder)
     {
         ModelFolderFlagStore.Move(session, key, key with { Folder = folder });
         return session.Execute(
             "UPDATE OR REPLACE local_model SET folder = $new WHERE model = $model AND folder = $folder",
-            [.. ToKeyParameters(key), ("$new", folder)]);
+            [.. key.ToParameters(), ("$new", folder)]);
     }
 
     /// <summary>
     /// Atomically records that slices are now stored in another folder of the model. They must be verified and synced
     /// there.
     /// </summary>
-    public void MoveSlices(LocalModelKey from, LocalModelKey to, SliceSet slices) => _database.Write(session =>
+    public void MoveSlices(LocalModelKey from, LocalModelKey to, SliceSet slices) => database.Write(session =>
     {
         foreach (var slice in slices.Slices)
         {
             foreach (var table in (ReadOnlySpan<string>)["local_slice", "doubted_slice", "scrub_read"])
                 session.Execute(
                     $"DELETE FROM {table} WHERE local_model = {IdSubquery} AND slice = $slice",
-                    [.. ToKeyParameters(from), ("$slice", slice)]);
+                    [.. from.ToParameters(), ("$slice", slice)]);
             MarkSliceVerified(session, to, slice);
         }
-        return true;
     });
 
     /// <summary>
     /// Atomically marks a model's folders in donated space for deletion, and removes the records of their data.
     /// </summary>
-    internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
+    internal void MarkForDeletion(Hash256 model) => database.Write(session =>
     {
         foreach (var row in session.Query(
             $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", ReadModelRow,
@@ -126,7 +120,6 @@ internal sealed class LocalModelFolderStore
             ClearSlices(session, row.Id);
             ModelFolderFlagStore.Set(session, row.Key, ModelFolderFlag.Delete, 1);
         }
-        return true;
     });
 
     /// <summary>Deletes every row that refers to a model slice in the given folder.</summary>
@@ -139,33 +132,30 @@ internal sealed class LocalModelFolderStore
     /// <summary>Records a slice as verified. Its files and folder must already be synced to disk.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void MarkSliceVerified(LocalModelKey key, int slice) =>
-        _database.Write(session => MarkSliceVerified(session, key, slice));
+        database.Write(session => MarkSliceVerified(session, key, slice));
 
     /// <summary>Records that a model slice is no longer stored here. Does nothing if it was not stored.</summary>
-    public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
+    public void WithdrawSlice(LocalModelKey key, int slice) => database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
-        [.. ToKeyParameters(key), ("$slice", slice)]);
+        [.. key.ToParameters(), ("$slice", slice)]);
 
     /// <summary>
     /// Forgets that a folder stores or has trashed some slices, and flags it to be scanned, so that their data is found
     /// again if it is needed. The files are not touched.
     /// </summary>
-    public void ForgetSlices(LocalModelKey key, SliceSet slices) => _database.Write(session =>
+    public void ForgetSlices(LocalModelKey key, SliceSet slices) => database.Write(session =>
     {
         foreach (var table in (ReadOnlySpan<string>)["local_slice", "local_trash", "doubted_slice"])
             session.ExecuteEach(
                 $"DELETE FROM {table} WHERE local_model = {IdSubquery} AND slice = $slice", slices.Slices,
-                slice => [.. ToKeyParameters(key), ("$slice", slice)]);
+                slice => [.. key.ToParameters(), ("$slice", slice)]);
         return ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
     });
 
     /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) => _database.Write(session =>
-    {
-        ReplaceFiles(session, key, files);
-        return true;
-    });
+    public void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) =>
+        database.Write(session => ReplaceFiles(session, key, files));
 
     private int MarkSliceVerified(SqlSession session, LocalModelKey key, int slice)
     {
@@ -174,7 +164,7 @@ internal sealed class LocalModelFolderStore
             "INSERT INTO local_slice (local_model, slice, verified_ms) " +
             "SELECT id, $slice, $now FROM local_model WHERE model = $model AND folder = $folder " +
             "ON CONFLICT DO UPDATE SET verified_ms = excluded.verified_ms",
-            [.. ToKeyParameters(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
+            [.. key.ToParameters(), ("$slice", slice), ("$now", time.GetUtcNow().ToUnixTimeMilliseconds())]);
         return changed > 0 ? changed : throw CreateUnknownModelError(key);
     }
 
@@ -201,7 +191,7 @@ internal sealed class LocalModelFolderStore
     private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<UserFileFingerprint> files)
     {
         var id = session.Scalar(
-            "SELECT id FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key))
+            "SELECT id FROM local_model WHERE model = $model AND folder = $folder", key.ToParameters())
             ?? throw CreateUnknownModelError(key);
         session.Execute("DELETE FROM local_file WHERE local_model = $id", ("$id", id));
         session.ExecuteEach(
@@ -212,9 +202,6 @@ internal sealed class LocalModelFolderStore
                 ("$id", id), ("$path", file.Path), ("$bytes", file.Bytes), ("$ns", file.ModifiedNs),
                 ("$inode", SqliteColumnCodec.ToSigned(file.Inode))]);
     }
-
-    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
-        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
 
     private static InvalidOperationException CreateUnknownModelError(LocalModelKey key) =>
         new($"the model {key.Model} is not recorded in {key.Folder}");

@@ -16,21 +16,17 @@ internal sealed record MonthTraffic(int Month, long Bytes, long RelayedBytes)
 internal sealed record MonthlyTrafficState(MonthTraffic Current, MonthTraffic? Previous, long ChangedMs);
 
 /// <summary>Stores the monthly traffic total and the cap that was set by command. Thread-safe.</summary>
-internal sealed class MonthlyTrafficStore
+internal sealed class MonthlyTrafficStore(Database database)
 {
     private const string Current = "traffic", Previous = "traffic_previous", ChangedKey = "traffic_changed_ms",
         CapKey = "traffic_cap";
 
-    private readonly Database _database;
-
-    internal MonthlyTrafficStore(Database database) => _database = database;
-
     /// <summary>Returns the saved monthly traffic totals, or null if there are none.</summary>
-    public MonthlyTrafficState? Get() => _database.Read(session => ReadMonth(session, Current) is { } current
+    public MonthlyTrafficState? Get() => database.Read(session => ReadMonth(session, Current) is { } current
         ? new MonthlyTrafficState(current, ReadMonth(session, Previous), session.GetMeta(ChangedKey) ?? 0) : null);
 
     /// <summary>Durably saves the monthly traffic totals.</summary>
-    public void Save(MonthlyTrafficState state) => _database.Write(session =>
+    public void Save(MonthlyTrafficState state) => database.Write(session =>
     {
         WriteMonth(session, Current, state.Current);
         WriteMonth(session, Previous, state.Previous);
@@ -38,10 +34,10 @@ internal sealed class MonthlyTrafficStore
     });
 
     /// <summary>Returns the monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
-    public long? GetCap() => _database.Read(session => session.GetMeta(CapKey));
+    public long? GetCap() => database.Read(session => session.GetMeta(CapKey));
 
     /// <summary>Durably replaces the monthly traffic cap; null removes it.</summary>
-    public void SaveCap(long? bytes) => _database.Write(session => session.SetMeta(CapKey, bytes));
+    public void SaveCap(long? bytes) => database.Write(session => session.SetMeta(CapKey, bytes));
 
     private static MonthTraffic? ReadMonth(SqlSession session, string prefix) =>
         session.GetMeta($"{prefix}_month") is { } month ? new MonthTraffic(

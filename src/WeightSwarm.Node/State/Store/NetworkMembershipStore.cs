@@ -21,7 +21,7 @@ internal sealed record NetworkMembership(
     NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InviteBootstrapPeer> InvitePeers, long JoinedMs);
 
 /// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
-internal sealed class NetworkMembershipStore
+internal sealed class NetworkMembershipStore(Database database, TimeProvider time)
 {
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
 
@@ -31,13 +31,8 @@ internal sealed class NetworkMembershipStore
         "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
     ];
 
-    private readonly Database _database;
-    private readonly TimeProvider _time;
-
-    internal NetworkMembershipStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
-
     /// <summary>Returns the membership, or null if the node has no network.</summary>
-    public NetworkMembership? Get() => _database.Read(session =>
+    public NetworkMembership? Get() => database.Read(session =>
     {
         var peers = session.Query(
             "SELECT endpoint, node FROM invite_peer ORDER BY endpoint",
@@ -54,21 +49,20 @@ internal sealed class NetworkMembershipStore
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
     public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers) =>
-        _database.Write(
+        database.Write(
         session =>
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
                 throw new InvalidOperationException($"this node belongs to a network other than {network}");
             Insert(session, network, charter, peers);
-            return true;
         });
 
     /// <summary>
     /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's rules
     /// and catalogue entries are archived and restored on rejoining, because no other node may have them.
     /// </summary>
-    public void Replace(NetworkMembershipChange change) => _database.Write(session =>
+    public void Replace(NetworkMembershipChange change) => database.Write(session =>
     {
         session.Execute(
             $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
@@ -80,25 +74,24 @@ internal sealed class NetworkMembershipStore
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
         CatalogueSubmissionStore.Restrict(session, change.Restrictions);
         if (change.Network is { } network) Enter(session, network, change);
-        return true;
     });
 
     /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
     public void SaveCharter(ReadOnlyMemory<byte> envelope)
     {
-        if (_database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
+        if (database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
             throw new InvalidOperationException("cannot save network rules: this node is not in a network");
     }
 
     /// <summary>Returns the stored host names of a network's members, newest first.</summary>
     public IReadOnlyList<PeerHostName> GetHostNames(NetworkId network) =>
-        _database.Read(session => ReadHostNames(session, network));
+        database.Read(session => ReadHostNames(session, network));
 
     /// <summary>Changes a network's host names in one durable transaction. They remain stored after leaving.</summary>
     public void UpdateHostNames(
         NetworkId network, Func<IReadOnlyList<PeerHostName>, IEnumerable<PeerHostName>> update) =>
-        _database.Write(session => session.SetMeta(
+        database.Write(session => session.SetMeta(
             GetHostNamesKey(network),
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
@@ -107,14 +100,14 @@ internal sealed class NetworkMembershipStore
     /// already a member or has left since.
     /// </summary>
     public bool IsConfigured(NetworkId network) =>
-        _database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
+        database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
 
     /// <summary>
     /// Durably records that an invite to this network from an environment variable has been applied. The record is kept
     /// after the node leaves the network.
     /// </summary>
     public void SetConfigured(NetworkId network) =>
-        _database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
+        database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
 
     private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";
 
@@ -152,7 +145,7 @@ internal sealed class NetworkMembershipStore
             "INSERT INTO membership (id, network, charter, joined_ms) VALUES (1, $network, $charter, $now) " +
             "ON CONFLICT DO UPDATE SET charter = excluded.charter WHERE length(excluded.charter) > 0",
             ("$network", network.Hash.ToArray()), ("$charter", charter.ToArray()),
-            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+            ("$now", time.GetUtcNow().ToUnixTimeMilliseconds()));
         session.ExecuteEach(
             "INSERT OR REPLACE INTO invite_peer (endpoint, node) VALUES ($endpoint, $node)", peers,
             peer => [("$endpoint", peer.EndPoint.ToString()), ("$node", peer.Node?.Hash.ToArray())]);

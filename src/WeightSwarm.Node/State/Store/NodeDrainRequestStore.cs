@@ -7,18 +7,14 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 
 /// <summary>Stores the owner's request to drain the node (move all its replicas to other nodes). Thread-safe.</summary>
-internal sealed class NodeDrainRequestStore
+internal sealed class NodeDrainRequestStore(Database database)
 {
-    private readonly Database _database;
-
-    internal NodeDrainRequestStore(Database database) => _database = database;
-
     /// <summary>Returns the owner's drain request, or null if the node is not being drained.</summary>
-    public NodeDrainRequest? Get() => _database.Read(session => session.QueryOne(
+    public NodeDrainRequest? Get() => database.Read(session => session.QueryOne(
         "SELECT since_ms, deadline_ms FROM drain",
         row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
 
-    public void Save(NodeDrainRequest? request) => _database.Write(session =>
+    public void Save(NodeDrainRequest? request) => database.Write(session =>
     {
         session.Execute("DELETE FROM drain WHERE true");
         return request is null ? 0 : session.Execute(

@@ -108,7 +108,6 @@ internal sealed class NodeKey : ISigner, IDisposable
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
         throw new DaemonSetupException(
             $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellQuoting.Quote(path)} " +
-            "(and " +
-            "if others may have read it, start with a new key)");
+            "(and if others may have read it, start with a new key)");
     }
 }

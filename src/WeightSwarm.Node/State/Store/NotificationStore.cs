@@ -20,39 +20,34 @@ internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArr
 }
 
 /// <summary>Stores notification recipients and their histories. Thread-safe.</summary>
-internal sealed class NotificationStore
+internal sealed class NotificationStore(Database database)
 {
     // The tables keyed by a recipient's address.
     private static readonly string[] _tables = ["receiver", "notice", "told_trouble"];
 
-    private readonly Database _database;
-
-    internal NotificationStore(Database database) => _database = database;
-
     /// <summary>Lists the notification recipients that were added through the CLI, ordered by address.</summary>
-    public IReadOnlyList<NotificationRecipient> ListReceivers() => _database.Read(session => session.Query(
+    public IReadOnlyList<NotificationRecipient> ListReceivers() => database.Read(session => session.Query(
         "SELECT address, is_for_life FROM receiver ORDER BY address",
         row => new NotificationRecipient(row.GetString(0), row.GetInt64(1) != 0)));
 
     /// <summary>Adds a recipient, or updates the one with the same address.</summary>
-    public void Add(NotificationRecipient receiver) => _database.Write(
+    public void Add(NotificationRecipient receiver) => database.Write(
         "INSERT INTO receiver (address, is_for_life) VALUES ($address, $life) " +
         "ON CONFLICT DO UPDATE SET is_for_life = excluded.is_for_life",
         ("$address", receiver.Address), ("$life", receiver.IsHeartbeat ? 1 : 0));
 
     /// <summary>Removes a recipient and its history.</summary>
-    public void Remove(string address) => _database.Write(session =>
+    public void Remove(string address) => database.Write(session =>
     {
         foreach (var table in _tables)
             session.Execute($"DELETE FROM {table} WHERE address = $address", ("$address", address));
-        return true;
     });
 
     /// <summary>Removes a kind of problem from every recipient's history.</summary>
     public void ForgetProblem(string name) =>
-        _database.Write("DELETE FROM told_trouble WHERE name = $name", ("$name", name));
+        database.Write("DELETE FROM told_trouble WHERE name = $name", ("$name", name));
 
-    public NotificationHistory GetHistory(string address) => _database.Read(session =>
+    public NotificationHistory GetHistory(string address) => database.Read(session =>
     {
         var diagnostics = session.Query(
             "SELECT name, about, text, told_ms, times, over_ms FROM told_trouble WHERE address = $address",
@@ -67,7 +62,7 @@ internal sealed class NotificationStore
     });
 
     /// <summary>Durably replaces a recipient's notification history.</summary>
-    public void Save(string address, NotificationHistory history) => _database.Write(session =>
+    public void Save(string address, NotificationHistory history) => database.Write(session =>
     {
         session.Execute(
             "INSERT OR REPLACE INTO notice (address, sent_ms, gap_ms) VALUES ($address, $sent, $gap)",
@@ -82,6 +77,5 @@ internal sealed class NotificationStore
                 ("$text", diagnostic.Text),
                 ("$told", diagnostic.NotifiedMs), ("$times", diagnostic.Occurrences), ("$over", diagnostic.ResolvedMs),
             ]);
-        return true;
     });
 }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 /// briefly. It counts as departed after 30 days of absence, so the statistics end 30 days before this node's last
 /// contact with any peer. They do not advance while this node is off. Thread-safe.
 /// </summary>
-internal sealed class PeerChurnStatisticsStore
+internal sealed class PeerChurnStatisticsStore(Database database)
 {
     private const long DayMs = 86_400_000;
 
@@ -18,10 +18,6 @@ internal sealed class PeerChurnStatisticsStore
     /// </summary>
     private const string ObservedMsSql = "max(0, min(last_ms, $until) - first_ms - $day)";
 
-    private readonly Database _database;
-
-    internal PeerChurnStatisticsStore(Database database) => _database = database;
-
     /// <summary>Loads the observations of how long nodes stay in the network.</summary>
     /// <param name="startedMs">The start of this run, Unix milliseconds.</param>
     /// <param name="nowMs">The current time. For the first two lease renewal intervals of a run, the previous run's
@@ -29,7 +25,7 @@ internal sealed class PeerChurnStatisticsStore
     public NodeLifetimeObservations Load(long startedMs, long nowMs)
     {
         var isSettled = nowMs - startedMs >= 2 * TimingProfile.Real.LeaseRenewMs;
-        return _database.Read(session =>
+        return database.Read(session =>
         {
             var until = GetLastContactMs(session, isSettled ? nowMs + 1 : startedMs) - TimingProfile.Real.LostMs;
             (string, object?)[] bounds = [("$until", until), ("$day", DayMs)];

@@ -6,17 +6,13 @@ namespace WeightSwarm.Node.State.Store;
 /// Persists this node's first-hand knowledge of others across restarts: first contact times, reached peers, bans and
 /// negative scores. Thread-safe.
 /// </summary>
-internal sealed class PeerReputationStore
+internal sealed class PeerReputationStore(Database database)
 {
     private const int MaxReached = 256;
     private const long BanRetentionMs = 86_400_000, DecayIntervalMs = 60_000, MaxDecaySteps = 256;
 
     // 2025-01-01, before any network existed: an earlier time comes from a clock that has not been set.
     private const long EarliestMs = 1_735_689_600_000;
-
-    private readonly Database _database;
-
-    internal PeerReputationStore(Database database) => _database = database;
 
     /// <summary>
     /// Records that gossip records written by these nodes have arrived. For a node not seen before, the time is also
@@ -43,16 +39,15 @@ internal sealed class PeerReputationStore
     /// <summary>Replaces the stored peer reputation scores with a snapshot taken at the given time.</summary>
     public void SaveScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
     {
-        var none = _database.Read(session => session.Scalar("SELECT count(*) FROM peer_score")) == 0;
+        var none = database.Read(session => session.Scalar("SELECT count(*) FROM peer_score")) == 0;
         if (none && scores.Count == 0) return;
-        _database.Write(session =>
+        database.Write(session =>
         {
             session.Execute("DELETE FROM peer_score");
             session.ExecuteEach(
                 "INSERT INTO peer_score (node, points, at_ms) VALUES ($node, $points, $ms)", scores,
                 score => [
                     ("$node", score.Peer.Hash.ToArray()), ("$points", score.Points), ("$ms", unixMs)]);
-            return true;
         });
     }
 
@@ -62,14 +57,14 @@ internal sealed class PeerReputationStore
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {
-        PeerChurnStatisticsStore.Prune(_database, now.UnixMs);
+        PeerChurnStatisticsStore.Prune(database, now.UnixMs);
         // No ban lasts a day, so a later end comes from a wrong clock.
-        _database.Write(
+        database.Write(
             "DELETE FROM ban WHERE abs(until_ms - $now) > $day", ("$now", now.UnixMs), ("$day", BanRetentionMs));
-        _database.Write(
+        database.Write(
             "DELETE FROM reached_peer WHERE node NOT IN " +
             "(SELECT node FROM reached_peer ORDER BY reached_ms DESC, node LIMIT $most)", ("$most", MaxReached));
-        return _database.Read(session => new SavedPeerState
+        return database.Read(session => new SavedPeerState
         {
             Known = [.. session.Query(
                 "SELECT node, first_ms FROM acquaintance ORDER BY first_ms, node",
@@ -102,10 +97,6 @@ internal sealed class PeerReputationStore
     {
         var all = items.ToList();
         if (all.Count == 0) return;
-        _database.Write(session =>
-        {
-            session.ExecuteEach(sql, all, getParameters);
-            return true;
-        });
+        database.Write(session => session.ExecuteEach(sql, all, getParameters));
     }
 }

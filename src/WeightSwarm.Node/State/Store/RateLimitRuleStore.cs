@@ -1,15 +1,11 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Stores the owner's bandwidth limits. Thread-safe.</summary>
-internal sealed class RateLimitRuleStore
+internal sealed class RateLimitRuleStore(Database database)
 {
-    private readonly Database _database;
-
-    internal RateLimitRuleStore(Database database) => _database = database;
-
     /// <summary>Loads the rules in order.</summary>
     /// <exception cref="NodeStoreException">A row is invalid.</exception>
-    public IReadOnlyList<RateLimitRule> Load() => _database.Read(session => session.Query(
+    public IReadOnlyList<RateLimitRule> Load() => database.Read(session => session.Query(
         "SELECT windows, up_bytes, down_bytes FROM limit_rule ORDER BY rank",
         row => new RateLimitRule(
             [.. row.GetString(0).Split(RateLimitRule.Separator, StringSplitOptions.RemoveEmptyEntries)
@@ -17,13 +13,12 @@ internal sealed class RateLimitRuleStore
             row.IsDBNull(1) ? null : row.GetInt32(1), row.IsDBNull(2) ? null : row.GetInt32(2))));
 
     /// <summary>Replaces the rules, in one transaction.</summary>
-    public void Save(IEnumerable<RateLimitRule> rules) => _database.Write(session =>
+    public void Save(IEnumerable<RateLimitRule> rules) => database.Write(session =>
     {
         session.Execute("DELETE FROM limit_rule WHERE true");
         session.ExecuteEach(
             "INSERT INTO limit_rule (windows, up_bytes, down_bytes) VALUES ($windows, $up, $down)", rules,
             rule => [("$windows", rule.When), ("$up", rule.Up), ("$down", rule.Down)]);
-        return true;
     });
 
     private static WeeklyTimeWindow ParseWindow(string text) => WeeklyTimeWindow.Parse(text)

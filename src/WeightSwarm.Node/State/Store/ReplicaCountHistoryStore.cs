@@ -11,7 +11,7 @@ internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int
 /// minimum. An unchanged model gets one row per month, so that gaps in observation can be distinguished from periods
 /// without change. Thread-safe.
 /// </summary>
-internal sealed class ReplicaCountHistoryStore
+internal sealed class ReplicaCountHistoryStore(Database database)
 {
     /// <summary>One hour in milliseconds. Replica count changes within this time are merged into one row.</summary>
     public const long HourMs = 3_600_000;
@@ -21,11 +21,8 @@ internal sealed class ReplicaCountHistoryStore
 
     private const long RetentionMs = 13 * MonthMs;
 
-    private readonly Database _database;
     private readonly Lock _lock = new();
     private Dictionary<Hash256, ReplicaCountHistoryEntry>? _latest;
-
-    internal ReplicaCountHistoryStore(Database database) => _database = database;
 
     /// <summary>
     /// Records the counts (at most one per model) at a Unix time and deletes rows more than a year old. Other models
@@ -41,7 +38,7 @@ internal sealed class ReplicaCountHistoryStore
             var rows = counts.Select(count => GetRowToWrite(count.Model, count.Copies, nowMs))
                 .OfType<ReplicaCountHistoryEntry>().ToList();
             if (rows.Count == 0) return;
-            _database.Write(session =>
+            database.Write(session =>
             {
                 session.ExecuteEach(
                     "INSERT OR REPLACE INTO copy_count (model, since_ms, copies) VALUES ($model, $since, $copies)",
@@ -54,7 +51,7 @@ internal sealed class ReplicaCountHistoryStore
     }
 
     /// <summary>Returns a model's history, oldest first.</summary>
-    public IReadOnlyList<ReplicaCountHistoryEntry> GetHistory(Hash256 model) => _database.Read(session => session.Query(
+    public IReadOnlyList<ReplicaCountHistoryEntry> GetHistory(Hash256 model) => database.Read(session => session.Query(
         "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
         row => new ReplicaCountHistoryEntry(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
 
@@ -71,7 +68,7 @@ internal sealed class ReplicaCountHistoryStore
     }
 
     private Dictionary<Hash256, ReplicaCountHistoryEntry> LoadLatest(long untilMs) =>
-        _database.Read(session => session.Query(
+        database.Read(session => session.Query(
         // SQLite takes the other columns from the row with the maximum.
         "SELECT model, max(since_ms), copies FROM copy_count WHERE since_ms <= $until GROUP BY model",
         row => new ReplicaCountHistoryEntry(row.ReadHash(0), row.GetInt64(1), row.GetInt32(2)),

@@ -19,30 +19,18 @@ internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
 /// <summary>Stores scrub times and progress, suspect model slices and disk faults. Thread-safe.</summary>
-internal sealed class ScrubStateStore
+internal sealed class ScrubStateStore(Database database, TimeProvider time)
 {
     private const string SelectModelRow =
         "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
 
-    private readonly Database _database;
-    private readonly TimeProvider _time;
     private long _urgentRequests;
-
-    internal ScrubStateStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
     /// <summary>
     /// Number of re-reads requested and faults recorded since the store was opened. Lets the scrub notice them without
     /// querying the database.
     /// </summary>
     public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
-
-    /// <summary>Lists every verified model slice with the time it was last scrubbed.</summary>
-    public IReadOnlyList<SliceScrubTime> ListReadTimes()
-    {
-        List<SliceScrubTime> reads = [];
-        VisitReadTimes(model: null, reads.Add);
-        return reads;
-    }
 
     /// <summary>
     /// Visits the verified slices of one model, or of all if it is null. The slices of a folder are consecutive and
@@ -51,7 +39,7 @@ internal sealed class ScrubStateStore
     public void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
     {
         (long Row, LocalModelKey? Key) folder = default;
-        _database.Read(session => session.Visit(
+        database.Read(session => session.Visit(
             "SELECT m.id, m.model, m.folder, s.slice, s.verified_ms, ifnull(r.read_ms, -1) FROM local_model m " +
             "JOIN local_slice s ON m.id = s.local_model " +
             "LEFT JOIN scrub_read r ON r.local_model = s.local_model AND r.slice = s.slice " +
@@ -66,7 +54,7 @@ internal sealed class ScrubStateStore
             ("$model", model?.ToArray())));
     }
 
-    public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
+    public IReadOnlyList<ScrubCursor> ListCursors() => database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
         row => new ScrubCursor(
@@ -78,7 +66,7 @@ internal sealed class ScrubStateStore
     /// </summary>
     public void Save(
         IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
-        IReadOnlyCollection<ScrubCursor> cursors) => _database.Write(session =>
+        IReadOnlyCollection<ScrubCursor> cursors) => database.Write(session =>
     {
         session.ExecuteEach(
             $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
@@ -90,16 +78,15 @@ internal sealed class ScrubStateStore
             "SELECT id, $slice, $value, $started FROM local_model WHERE model = $model AND folder = $folder",
             cursors, cursor =>
                 [.. ToParameters(cursor.Key, cursor.Slice, cursor.Piece), ("$started", cursor.StartedMs)]);
-        return true;
     });
 
     /// <summary>
     /// Marks a model slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and
     /// repaired, and afterwards scrubbed before other slices.
     /// </summary>
-    public void MarkSuspect(LocalModelKey key, int slice) => _database.Write(session =>
+    public void MarkSuspect(LocalModelKey key, int slice) => database.Write(session =>
     {
-        var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         session.Execute(
             $"INSERT INTO doubted_slice (local_model, slice, since_ms) {SelectModelRow} ON CONFLICT DO NOTHING",
             ToParameters(key, slice, now));
@@ -113,7 +100,7 @@ internal sealed class ScrubStateStore
     /// Atomically marks every slice in a donated folder as needing re-verification, and flags its models to be scanned.
     /// Slices in the trash are included and their deletion is cancelled, because they may be the last copy by now.
     /// </summary>
-    public void MarkAllSuspect(Guid donation) => _database.Write(session =>
+    public void MarkAllSuspect(Guid donation) => database.Write(session =>
     {
         const string InDonation = "local_model IN (SELECT id FROM local_model WHERE donation = $id)";
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation));
@@ -122,7 +109,7 @@ internal sealed class ScrubStateStore
             session.Execute(
                 "INSERT OR IGNORE INTO doubted_slice (local_model, slice, since_ms) " +
                 $"SELECT local_model, slice, $now FROM {table} WHERE {InDonation}",
-                id, ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+                id, ("$now", time.GetUtcNow().ToUnixTimeMilliseconds()));
             session.Execute($"DELETE FROM {table} WHERE {InDonation}", id);
         }
         return DonatedFolderStore.ListModels(session, donation)
@@ -136,60 +123,57 @@ internal sealed class ScrubStateStore
     /// </summary>
     public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {
-        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (nowMs - GetRereadMs(donation, model) < minIntervalMs) return;
-        _database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
+        database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
         Interlocked.Increment(ref _urgentRequests);
     }
 
     /// <summary>Returns the Unix time in milliseconds of the last <see cref="RequestReread"/>; 0 if none.</summary>
     public long GetRereadMs(Guid? donation, Hash256 model) =>
         // A time in the future, from a wrong clock, would have everything read over and over.
-        _database.Read(session => session.GetMeta(GetRereadKey(donation, model))) is { } ms
-            && ms <= _time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
+        database.Read(session => session.GetMeta(GetRereadKey(donation, model))) is { } ms
+            && ms <= time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
 
     internal static string GetRereadKey(Guid? donation, Hash256 model = default) =>
         donation is null ? $"reread:{model}" : $"reread:{donation}";
 
     /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
-    public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
+    public void ClearSuspect(LocalModelKey key, int slice) => database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
-        [.. ToKeyParameters(key), ("$slice", slice)]);
+        [.. key.ToParameters(), ("$slice", slice)]);
 
-    public IReadOnlyList<int> ListSuspect(LocalModelKey key) => _database.Read(session => session.Query(
+    public IReadOnlyList<int> ListSuspect(LocalModelKey key) => database.Read(session => session.Query(
         "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
         "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
-        ToKeyParameters(key)));
+        key.ToParameters()));
 
     /// <summary>Counts the model slices that are flagged for re-verification, across all models.</summary>
     public long CountSuspect() =>
-        _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
+        database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
     public void AddFault(DiskFault fault)
     {
-        _database.Write(
+        database.Write(
             "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
             ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));
         Interlocked.Increment(ref _urgentRequests);
     }
 
     /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
-    public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => _database.Write(session =>
+    public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => database.Write(session =>
     {
         session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
         // A fault dated in the future by a wrong clock would count as recent until that date.
         session.Execute(
             "UPDATE disk_fault SET at_ms = $now WHERE at_ms > $now",
-            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+            ("$now", time.GetUtcNow().ToUnixTimeMilliseconds()));
         return session.Query(
             "SELECT folder, at_ms, bad_pieces, what FROM disk_fault ORDER BY at_ms, id",
             row => new DiskFault(row.GetString(0), row.GetInt64(1), row.GetInt32(2), row.GetString(3)));
     });
 
     private static (string Name, object? Value)[] ToParameters(LocalModelKey key, int slice, long value) =>
-        [.. ToKeyParameters(key), ("$slice", slice), ("$value", value)];
-
-    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
-        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
+        [.. key.ToParameters(), ("$slice", slice), ("$value", value)];
 }

@@ -21,19 +21,12 @@ internal sealed record TrashedSlice(
 /// never both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted
 /// data. Thread-safe.
 /// </summary>
-internal sealed class SliceTrashStore
+internal sealed class SliceTrashStore(Database database, TimeProvider time, DeletionDeadlineClock deadlines)
 {
-    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
-
-    private readonly Database _database;
-    private readonly TimeProvider _time;
-    private readonly DeletionDeadlineClock _deadlines;
-
-    internal SliceTrashStore(Database database, TimeProvider time, DeletionDeadlineClock deadlines) =>
-        (_database, _time, _deadlines) = (database, time, deadlines);
+    private const string IdSubquery = LocalModelFolderStore.IdSubquery;
 
     /// <summary>Lists all model slices in the trash, oldest first.</summary>
-    public IReadOnlyList<TrashedSlice> List() => _database.Read(session => session.Query(
+    public IReadOnlyList<TrashedSlice> List() => database.Read(session => session.Query(
         "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
         row => new TrashedSlice(
@@ -41,22 +34,22 @@ internal sealed class SliceTrashStore
             Enum.Parse<SliceDeletionReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
     /// <summary>Lists a folder's trashed slices, including those whose deletion has started.</summary>
-    public IReadOnlyList<int> ListSlices(LocalModelKey key) => _database.Read(session => session.Query(
+    public IReadOnlyList<int> ListSlices(LocalModelKey key) => database.Read(session => session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery}", row => row.GetInt32(0),
-        ToKeyParameters(key)));
+        key.ToParameters()));
 
     /// <summary>Returns the parts (slices) of a model that are in the trash and still intact.</summary>
-    public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
+    public SliceSet GetRestorable(LocalModelKey key) => database.Read(session => SliceSet.Create(session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
-        row => row.GetInt32(0), ToKeyParameters(key))));
+        row => row.GetInt32(0), key.ToParameters())));
 
     /// <summary>Trashes a verified model slice. Returns false, changing nothing, if it is unverified.</summary>
     public bool Put(LocalModelKey key, int slice, SliceDeletionReason reason, int copiesLeft, bool unproven)
     {
-        var trashedMs = _deadlines.StartTimer();
-        return _database.Write(session =>
+        var trashedMs = deadlines.StartTimer();
+        return database.Write(session =>
         {
-            (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
+            (string, object?)[] parameters = [.. key.ToParameters(), ("$slice", slice)];
             var held = session.Execute(
                 $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice", parameters) > 0;
             if (held)
@@ -71,9 +64,9 @@ internal sealed class SliceTrashStore
     }
 
     /// <summary>Restores a trashed model slice as verified; false unless it is in the trash and intact.</summary>
-    public bool Restore(LocalModelKey key, int slice) => _database.Write(session =>
+    public bool Restore(LocalModelKey key, int slice) => database.Write(session =>
     {
-        (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
+        (string, object?)[] parameters = [.. key.ToParameters(), ("$slice", slice)];
         var kept = session.Execute(
             $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 0",
             parameters) > 0;
@@ -85,25 +78,16 @@ internal sealed class SliceTrashStore
     });
 
     /// <summary>Marks trashed model slices whose bytes are about to be deleted from disk.</summary>
-    public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
-    {
+    public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
         session.ExecuteEach(
             $"UPDATE local_trash SET emptying = 1 WHERE local_model = {IdSubquery} AND slice = $slice", slices,
-            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
-        return true;
-    });
+            slice => [.. key.ToParameters(), ("$slice", slice)]));
 
     /// <summary>Removes the rows of trashed model slices whose bytes have been deleted from disk.</summary>
-    public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
-    {
+    public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
         session.ExecuteEach(
             $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
-            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
-        return true;
-    });
+            slice => [.. key.ToParameters(), ("$slice", slice)]));
 
-    private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
-
-    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
-        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
+    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -7,16 +7,12 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record TestRestoreRecord(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
 
 /// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
-internal sealed class TestRestoreStore
+internal sealed class TestRestoreStore(Database database)
 {
     public const int MaxPerModel = 20;
 
-    private readonly Database _database;
-
-    internal TestRestoreStore(Database database) => _database = database;
-
     /// <summary>Adds a result and deletes all but the model's last <see cref="MaxPerModel"/>.</summary>
-    public void Add(TestRestoreRecord drill) => _database.Write(session =>
+    public void Add(TestRestoreRecord drill) => database.Write(session =>
     {
         session.Execute(
             "INSERT INTO restore_drill (model, at_ms, took_ms, bytes, ok, outcome) " +
@@ -29,7 +25,7 @@ internal sealed class TestRestoreStore
             ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
     });
 
-    public IReadOnlyList<TestRestoreRecord> GetLatest() => _database.Read(session => session.Query(
+    public IReadOnlyList<TestRestoreRecord> GetLatest() => database.Read(session => session.Query(
         "SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill " +
         "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model",
         row => new TestRestoreRecord(

@@ -4,23 +4,18 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record UploadTotal(long Bytes, long SinceMs);
 
 /// <summary>Stores the node's upload total. Thread-safe.</summary>
-internal sealed class UploadTotalStore
+internal sealed class UploadTotalStore(Database database)
 {
     private const string BytesKey = "given_bytes", SinceKey = "given_since_ms";
 
-    private readonly Database _database;
-
-    internal UploadTotalStore(Database database) => _database = database;
-
     /// <summary>Returns the last saved total, or null if there is none.</summary>
-    public UploadTotal? Get() => _database.Read(session => session.GetMeta(BytesKey) is { } bytes
+    public UploadTotal? Get() => database.Read(session => session.GetMeta(BytesKey) is { } bytes
         && session.GetMeta(SinceKey) is { } since ? new UploadTotal(bytes, since) : null);
 
     /// <summary>Durably replaces the total.</summary>
-    public void Save(UploadTotal total) => _database.Write(session =>
+    public void Save(UploadTotal total) => database.Write(session =>
     {
-        foreach (var (key, value) in new[] { (BytesKey, total.Bytes), (SinceKey, total.SinceMs) })
-            session.SetMeta(key, value);
-        return 0;
+        session.SetMeta(BytesKey, total.Bytes);
+        session.SetMeta(SinceKey, total.SinceMs);
     });
 }

@@ -11,7 +11,7 @@ public class RateLimitScheduleTests
     [Fact]
     public void Evaluate_WithoutRules_IsAlwaysUnlimited() => Assert.Equal(
         new EffectiveRateLimits(default, "", null),
-        RateLimitSchedule.Unlimited.Evaluate(Utc("2026-11-21T12:00"), _berlin));
+        new RateLimitSchedule([]).Evaluate(Utc("2026-11-21T12:00"), _berlin));
 
     [Fact]
     public void Evaluate_DefaultRuleOnly_NeverChanges() => Assert.Equal(

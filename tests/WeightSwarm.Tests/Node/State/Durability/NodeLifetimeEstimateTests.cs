@@ -24,7 +24,7 @@ public sealed class NodeLifetimeEstimateTests
     {
         Assert.Equal(
             "a node stays 180 days on average (assumed: not enough data yet to measure it)",
-            NodeLifetimeEstimate.FromRecord(NodeLifetimeObservations.Empty).Describe());
+            NodeLifetimeEstimate.FromRecord(new NodeLifetimeObservations(0, 0, 0, 0)).Describe());
         Assert.Equal(
             "a node stays 1000 days on average (measured from 40 nodes over 300 days, of which 9 left)",
             NodeLifetimeEstimate.FromRecord(new NodeLifetimeObservations(40, 9, 9_820, 300)).Describe());

@@ -31,7 +31,7 @@ public sealed class PeerChurnStatisticsStoreTests : IDisposable
     public void Load_YoungNetwork_HasNoData()
     {
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(NodeLifetimeObservations.Empty, Load(store, 0, 0));
+        Assert.Equal(new NodeLifetimeObservations(0, 0, 0, 0), Load(store, 0, 0));
         RecordContacts(store, 1, 0, 20);
         Assert.Equal(0, Load(store, 0, 20).NodeDays);
     }
