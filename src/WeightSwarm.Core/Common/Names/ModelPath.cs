@@ -58,6 +58,9 @@ public static class ModelPath
         return reason.Length == 0 ? segment : null;
     }
 
+    /// <summary>Returns the text after the last '/', or the whole path if it has none.</summary>
+    internal static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
+
     /// <summary>Compares paths in the order of BEP 52's file tree: segment by segment, by UTF-8 bytes.</summary>
     public static int Compare(string left, string right)
     {

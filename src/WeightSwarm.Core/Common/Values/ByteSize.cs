@@ -24,7 +24,7 @@ public static class ByteSize
             if (trimmed[..comma] != "0" && CountLeadingDigits(trimmed.AsSpan(comma + 1)) == 3) return false;
             trimmed = trimmed.Replace(',', '.');
         }
-        var digits = trimmed.AsSpan().IndexOfAnyExceptInRange('0', '9') is var end && end < 0 ? trimmed.Length : end;
+        var digits = CountLeadingDigits(trimmed);
         if (digits < trimmed.Length && trimmed[digits] == '.')
             digits = digits + 1 + CountLeadingDigits(trimmed.AsSpan(digits + 1));
         var number = trimmed[..digits];

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -49,7 +50,7 @@ public static class FileTypeSniffer
                 return true;
         // MP4 and AVIF; TensorFlow Lite.
         if (head.Length > 8 && (head[4..].StartsWith("ftyp"u8) || head[4..].StartsWith("TFL3"u8))) return true;
-        var name = path[(path.LastIndexOf('/') + 1)..];
+        var name = ModelPath.GetFileName(path);
         // A SentencePiece vocabulary is a protobuf that starts with a piece. TensorBoard logs have no signature.
         return head[0] == 0x0A && (name.EndsWith(".model", StringComparison.OrdinalIgnoreCase)
                 || name.EndsWith(".spm", StringComparison.OrdinalIgnoreCase))

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -43,7 +44,7 @@ public static partial class GgufQuantisationSelector
     public static ImmutableArray<string> ListTags(IEnumerable<string> paths) =>
     [
         .. ListModels(paths).Select(model => QuantisationRegex().Match(model.Key) is { Success: true } match
-            ? match.Value : GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
+            ? match.Value : ModelPath.GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
     ];
 
     private static List<IGrouping<string, string>> ListModels(IEnumerable<string> paths) =>
@@ -66,16 +67,15 @@ public static partial class GgufQuantisationSelector
     private static bool IsGguf(string path) => path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsProjector(string path) =>
-        GetFileName(path).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
+        ModelPath.GetFileName(path).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
 
     // Calibration data. Weights that were made with it also name their quantisation.
     private static bool IsImportanceMatrix(string path) =>
-        GetFileName(path).Contains("imatrix", StringComparison.OrdinalIgnoreCase) && !QuantisationRegex().IsMatch(path);
+        ModelPath.GetFileName(path).Contains("imatrix", StringComparison.OrdinalIgnoreCase)
+        && !QuantisationRegex().IsMatch(path);
 
     private static string GetStem(string path) =>
         IsGguf(path) ? ShardSuffixRegex().Replace(path[..^Extension.Length], "") : path;
-
-    private static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 
     [GeneratedRegex("-[0-9]{5}-of-[0-9]{5}$")]
     private static partial Regex ShardSuffixRegex();

@@ -15,11 +15,10 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
 
     /// <summary>A tensor's byte range in the data section.</summary>
     /// <param name="Name">The name, for error messages.</param>
-    /// <param name="Start">Offset of the first byte.</param>
     /// <param name="End">Exclusive end; equals the start if the type's size is unknown.</param>
     /// <param name="MinEnd">Exclusive end for the densest variant of the type among ggml's forks.</param>
     /// <param name="IsSized">Whether the type's size is known and the same in all implementations.</param>
-    private sealed record TensorRange(string Name, ulong Start, UInt128 End, UInt128 MinEnd, bool IsSized);
+    private sealed record TensorRange(string Name, UInt128 End, UInt128 MinEnd, bool IsSized);
 
     public ulong Remaining { get; private set; } = count;
     public string? Error { get; private set; }
@@ -79,7 +78,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         if (Error is not null) return;
         _tally.Add(GgmlType.GetName(type), elements, (long)(ulong)bytes);
         _last = new TensorRange(
-            name, offset, offset + bytes, offset + GgmlType.GetMinBytes(type, elements, bytes),
+            name, offset + bytes, offset + GgmlType.GetMinBytes(type, elements, bytes),
             isSized && !GgmlType.DiffersInForks(type));
     }
 

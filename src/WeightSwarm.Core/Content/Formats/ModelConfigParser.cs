@@ -73,7 +73,7 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
             Quantisation = current with { ExpertDtype = SanitiseName(ReadText(ref reader, at)) };
         if (_quantisationDepth == 0) return;
         if (reader.TokenType == JsonTokenType.True && _field is "load_in_4bit" or "_load_in_4bit")
-            Quantisation = current with { IsIn4Bit = reader.TokenType == JsonTokenType.True || current.IsIn4Bit };
+            Quantisation = current with { IsIn4Bit = true };
         else if (reader.TokenType == JsonTokenType.Number && _field is "bits" or "num_bits" && current.Bits == 0)
             Quantisation = current with { Bits = reader.TryGetInt32(out var bits) ? Math.Clamp(bits, 0, 64) : 0 };
         else if (reader.TokenType == JsonTokenType.String && _field == "quant_method" && current.Method.Length == 0)

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>The kind of a model file, which determines how it is inspected.</summary>
@@ -79,7 +81,7 @@ public static class ModelFileClassifier
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
         if (head.IsEmpty || !PlainTextDetector.IsTextInAnyEncoding(head)) return false;
-        var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();
+        var name = ModelPath.GetFileName(path).ToLowerInvariant();
         return GetExtension(name) is ".ckpt" or ".pth" or ".h5" or ".pdparams" or ".msgpack" or ".tflite"
             || GetExtension(name) == ".bin" && (name.StartsWith("model", StringComparison.Ordinal)
                 || name.Contains("pytorch_model", StringComparison.Ordinal)
@@ -92,7 +94,7 @@ public static class ModelFileClassifier
     /// </summary>
     public static bool IsMachineGenerated(string path)
     {
-        var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();
+        var name = ModelPath.GetFileName(path).ToLowerInvariant();
         return name is "vocab.txt" or "merges.txt" || GetExtension(name) is ".json" or ".model" or ".tiktoken"
             or ".spm" or ".vocab" or ".yaml" or ".yml" or ".py";
     }
@@ -103,7 +105,7 @@ public static class ModelFileClassifier
 
     private static ModelFileKind ClassifyByName(string path)
     {
-        var name = path[(path.LastIndexOf('/') + 1)..];
+        var name = ModelPath.GetFileName(path);
         if (ShardFileName.Parse(name) is { StartsWithZero: true }) return ModelFileKind.Unknown;
         var extension = GetExtension(name);
         return extension switch

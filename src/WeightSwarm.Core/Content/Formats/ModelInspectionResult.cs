@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Formats;
@@ -104,7 +105,7 @@ public sealed record ModelInspectionResult(
     {
         if (!path.StartsWith(folder, StringComparison.Ordinal)) return false;
         var rest = path[folder.Length..];
-        var name = rest[(rest.LastIndexOf('/') + 1)..];
+        var name = ModelPath.GetFileName(rest);
         return (name.Length == rest.Length || WeightFileSelector.IsAlternativeFormatFolder(rest)) && !IsSideFile(name);
     }
 
@@ -137,7 +138,7 @@ public sealed record ModelInspectionResult(
     }
 
     private static bool IsModelConfig(string path) =>
-        path[(path.LastIndexOf('/') + 1)..] is "config.json" or "model_index.json";
+        ModelPath.GetFileName(path) is "config.json" or "model_index.json";
 
     private static ImmutableArray<TensorDtypeCount> LimitDtypes(ImmutableArray<TensorDtypeCount> dtypes)
     {

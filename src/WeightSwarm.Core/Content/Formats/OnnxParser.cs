@@ -46,7 +46,7 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
                 return at;
             case 2:
                 return TryReadVarint(window, ref at, out var length)
-                ? ReadLengthDelimited(window, (int)(tag >> 3), length, at) : 0;
+                    ? ReadLengthDelimited(window, (int)(tag >> 3), length, at) : 0;
             default:
                 Fail(Position, "it is not valid ONNX: a field has an unknown protobuf wire type");
                 return 0;

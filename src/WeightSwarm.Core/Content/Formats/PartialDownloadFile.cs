@@ -1,10 +1,12 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// A control file or partial file left by an unfinished download, given by its relative path.
 /// <paramref name="TargetPath"/> is the finished file's path, or null if the name does not reveal it.
 /// </summary>
-internal sealed record PartialDownloadFile(string Path, string? TargetPath)
+internal sealed record PartialDownloadFile(string? TargetPath)
 {
     // Suffixes of aria2, browsers, BitTorrent clients, wget and curl wrappers, WinSCP, Thunder, rclone, gsutil, lftp.
     private static readonly string[] _suffixes =
@@ -26,17 +28,17 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
     /// </summary>
     public static PartialDownloadFile? Parse(string path, Func<string, bool> exists)
     {
-        var name = path[(path.LastIndexOf('/') + 1)..];
+        var name = ModelPath.GetFileName(path);
         var folder = path[..^name.Length];
         foreach (var suffix in _suffixes)
             if (StripSuffix(name, suffix) is { } target)
-                return new PartialDownloadFile(path, target.Length == 0 ? null : folder + StripPrefix(target));
-        if (IsNumberedPart(name)) return new PartialDownloadFile(path, null);
-        if (ParseSyncTempName(name) is { } synced) return new PartialDownloadFile(path, folder + synced);
+                return new PartialDownloadFile(target.Length == 0 ? null : folder + StripPrefix(target));
+        if (IsNumberedPart(name)) return new PartialDownloadFile(null);
+        if (ParseSyncTempName(name) is { } synced) return new PartialDownloadFile(folder + synced);
         foreach (var suffix in _ambiguousSuffixes)
             if (StripSuffix(name, suffix) is { Length: > 0 } target
                 && (exists(folder + target) || ModelFileClassifier.IsWeightsName(target)))
-                return new PartialDownloadFile(path, folder + target);
+                return new PartialDownloadFile(folder + target);
         return ParseTempFolder(path);
     }
 
@@ -105,12 +107,12 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
         const string safari = ".download/";
         var end = path.IndexOf(safari, StringComparison.OrdinalIgnoreCase);
         if (end > 0 && ModelFileClassifier.IsWeightsName(path[..end]))
-            return new PartialDownloadFile(path, path[..end]);
+            return new PartialDownloadFile(path[..end]);
         foreach (var folder in _folders)
         {
             var at = path.IndexOf(folder + "/", StringComparison.Ordinal);
             if (at == 0 || at > 0 && path[at - 1] == '/')
-                return new PartialDownloadFile(path, path[..at] + path[(at + folder.Length + 1)..]);
+                return new PartialDownloadFile(path[..at] + path[(at + folder.Length + 1)..]);
         }
         return null;
     }

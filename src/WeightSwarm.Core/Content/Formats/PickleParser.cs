@@ -18,7 +18,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private const ulong MaxFirstFrameBytes = 1UL << 32;
 
     private readonly long _start = start;
-    private readonly PickleStackSimulator _machine = new();
+    private readonly PickleStackSimulator _stack = new();
     private int _pickles;
     private long _opcodeOffset;
     private bool _isTorch;
@@ -31,25 +31,25 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         BigInteger.Parse("1950a86a20f9469cfc6c", NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     /// <summary>The first 64 imports that are not on the allow-list for tensor pickles, such as "os.system".</summary>
-    public ImmutableArray<string> SuspiciousImports => _machine.SuspiciousImports;
+    public ImmutableArray<string> SuspiciousImports => _stack.SuspiciousImports;
 
     /// <summary>Whether the pickle imports anything.</summary>
-    public bool HasImport => _machine.HasImport;
+    public bool HasImport => _stack.HasImport;
 
     /// <summary>
     /// Whether the data has a feature that picklers write and raw numbers rarely match by chance: a complete pickle, a
     /// first frame of plausible size, a memo that starts at 0, or an import.
     /// </summary>
-    public bool IsLikelyPickle => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _machine.HasImport;
+    public bool IsLikelyPickle => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _stack.HasImport;
 
     /// <summary>Whether parsing stopped at raw array data embedded by joblib, leaving the rest unchecked.</summary>
-    public bool EndsAtArray => _machine.IsAtArray;
+    public bool EndsAtArray => _stack.IsAtArray;
 
     /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>
     public string? Danger => SuspiciousImports.Length > 0
-        ? "it imports " +
-            $"{string.Join(", ", SuspiciousImports.Take(5))}{(SuspiciousImports.Length > 5 ? " and more" : "")}"
-        : _machine.AnalysisFailure;
+        ? $"it imports {string.Join(", ", SuspiciousImports.Take(5))}"
+            + (SuspiciousImports.Length > 5 ? " and more" : "")
+        : _stack.AnalysisFailure;
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
@@ -93,8 +93,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
             case PickleArgumentKind.None: return ReadPlainOpcode(opcode);
             case PickleArgumentKind.Fixed: return ReadFixedArgument(opcode, bytes[1..], size);
             case PickleArgumentKind.LengthPrefixed:
-                return ReadLengthPrefixedArgument(
-                opcode, bytes[1..], size, out skip);
+                return ReadLengthPrefixedArgument(opcode, bytes[1..], size, out skip);
             case PickleArgumentKind.Lines: return ReadLineArgument(opcode, bytes[1..], size);
             default:
                 Fail(_opcodeOffset, $"0x{opcode:X2} is not a pickle opcode");
@@ -104,10 +103,10 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
 
     private int ReadPlainOpcode(byte opcode)
     {
-        _machine.Step(opcode);
-        if (_machine.IsAtArray) Complete();
+        _stack.Step(opcode);
+        if (_stack.IsAtArray) Complete();
         if (opcode != PickleOpcode.Stop) return 1;
-        _machine.Reset();
+        _stack.Reset();
         _pickles++;
         _betweenPickles = true;
         if (_isTorch && _pickles == TorchPickleCount) FinishTorchFile();
@@ -116,7 +115,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
 
     private void FinishTorchFile()
     {
-        var end = _opcodeOffset + 1 + _machine.StorageBytes;
+        var end = _opcodeOffset + 1 + _stack.StorageBytes;
         if (end > fileBytes)
             Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
         else Complete();
@@ -136,16 +135,16 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         {
             case PickleOpcode.BinPut or PickleOpcode.LongBinPut:
                 _hasMemo |= index == 0;
-                _machine.Put(index);
+                _stack.Put(index);
                 break;
-            case PickleOpcode.BinGet or PickleOpcode.LongBinGet: _machine.Get(index); break;
-            case PickleOpcode.BinInt: _machine.PushNumber((int)index); break;
-            case PickleOpcode.BinInt1 or PickleOpcode.BinInt2: _machine.PushNumber(index); break;
+            case PickleOpcode.BinGet or PickleOpcode.LongBinGet: _stack.Get(index); break;
+            case PickleOpcode.BinInt: _stack.PushNumber((int)index); break;
+            case PickleOpcode.BinInt1 or PickleOpcode.BinInt2: _stack.PushNumber(index); break;
             case PickleOpcode.Frame:
                 _hasFrame |= _opcodeOffset == _start + 2
                     && BinaryPrimitives.ReadUInt64LittleEndian(rest) < MaxFirstFrameBytes;
                 break;
-            default: _machine.Step(opcode); break;
+            default: _stack.Step(opcode); break;
         }
         return 1 + size;
     }
@@ -183,7 +182,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         var line = rest[..first];
         if (lines == 2)
         {
-            _machine.OnGlobal(
+            _stack.OnGlobal(
                 opcode, JsonChunkParser.Abbreviate(line), JsonChunkParser.Abbreviate(rest.Slice(first + 1, second)));
             return 3 + first + second;
         }
@@ -198,22 +197,22 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private void OnNumber(BigInteger number)
     {
         _isTorch |= _pickles == 0 && number == _torchMagic;
-        if (number >= long.MinValue && number <= long.MaxValue) _machine.PushNumber((long)number);
-        else _machine.PushOther();
+        if (number >= long.MinValue && number <= long.MaxValue) _stack.PushNumber((long)number);
+        else _stack.PushOther();
     }
 
     private void OnText(byte opcode, string? text)
     {
-        if (PickleOpcode.IsText(opcode)) _machine.PushText(text);
-        else _machine.PushOther();
+        if (PickleOpcode.IsText(opcode)) _stack.PushText(text);
+        else _stack.PushOther();
     }
 
     private void OnMemoOpcode(byte opcode, ReadOnlySpan<byte> line)
     {
         if (!uint.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
-            _machine.FailAnalysis("its memo has a non-numeric index");
-        if (opcode == PickleOpcode.Put) _machine.Put(index);
-        else _machine.Get(index);
+            _stack.FailAnalysis("its memo has a non-numeric index");
+        if (opcode == PickleOpcode.Put) _stack.Put(index);
+        else _stack.Get(index);
     }
 
     /// <summary>Decodes a protocol 0 string. Returns null if it has escapes, which module names never do.</summary>

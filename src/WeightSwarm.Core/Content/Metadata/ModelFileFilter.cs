@@ -47,7 +47,7 @@ public sealed class ModelFileFilter
     public FileSkipReason? GetSkipReason(string path)
     {
         if (IsExcluded(path)) return FileSkipReason.Excluded;
-        var kind = SkippedFileNames.GetSkipReason(path[(path.LastIndexOf('/') + 1)..]);
+        var kind = SkippedFileNames.GetSkipReason(ModelPath.GetFileName(path));
         return kind is not null && IsIncluded(path) ? null : kind;
     }
 
@@ -60,15 +60,13 @@ public sealed class ModelFileFilter
         path.Split('/').Any(name => SkippedFileNames.GetSkipReason(name) is not null);
 
     /// <summary>Whether an exclude pattern matches the path or a parent folder.</summary>
-    public bool IsExcluded(string path) => MatchesAny(_excluded, path);
+    public bool IsExcluded(string path) =>
+        !_excluded.IsEmpty && GetPathAndParents(path).Any(part => _excluded.Any(glob => glob.Matches(part)));
 
     /// <summary>Whether an include pattern matches the path, or a parent folder that is skipped by default.</summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
         (part == path || IsSkippedByDefault(part))
         && _included.Any(glob => glob.Matches(part) && SatisfiesDotfileRule(glob, part)));
-
-    private static bool MatchesAny(ImmutableArray<FileGlob> globs, string path) =>
-        !globs.IsEmpty && GetPathAndParents(path).Any(part => globs.Any(glob => glob.Matches(part)));
 
     private static IEnumerable<string> GetPathAndParents(string path)
     {

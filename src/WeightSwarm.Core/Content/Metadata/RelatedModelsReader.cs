@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Content.Metadata;
@@ -44,7 +45,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
 
     /// <summary>The config files to read, shallowest first.</summary>
     public IEnumerable<string> ConfigPaths =>
-        paths.Where(path => path == Pipeline || _configNames.Contains(GetFileName(path)))
+        paths.Where(path => path == Pipeline || _configNames.Contains(ModelPath.GetFileName(path)))
         .OrderBy(path => path.Count(c => c == '/')).ThenBy(path => path, StringComparer.Ordinal).Take(MaxFiles);
 
     /// <summary>The GGUF file whose header should be read, or null.</summary>
@@ -52,10 +53,11 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         .Order(StringComparer.Ordinal).FirstOrDefault();
 
     private bool HasFullWeights => paths.Any(path => ModelFileClassifier.IsWeightsName(path)
-            && _fullWeightsPrefixes.Any(start => GetFileName(path).StartsWith(start, StringComparison.Ordinal)))
+            && _fullWeightsPrefixes.Any(
+                start => ModelPath.GetFileName(path).StartsWith(start, StringComparison.Ordinal)))
         || GgufPath is { } header && !header.Contains("lora", StringComparison.OrdinalIgnoreCase);
 
-    private bool HasTokenizer => paths.Select(GetFileName).Any(file =>
+    private bool HasTokenizer => paths.Select(ModelPath.GetFileName).Any(file =>
         file.Contains("token", StringComparison.OrdinalIgnoreCase) || file.StartsWith("vocab", StringComparison.Ordinal)
         || file is "merges.txt" or "tekken.json" || file.EndsWith(".model", StringComparison.Ordinal)
         || file.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase));
@@ -109,7 +111,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     {
         ReadCodeReferences(root);
         if (root.ValueKind != JsonValueKind.Object) return;
-        if (GetFileName(path) == "adapter_config.json") ReadAdapterConfig(root);
+        if (ModelPath.GetFileName(path) == "adapter_config.json") ReadAdapterConfig(root);
         else if (path == "modular_model_index.json") ReadComponents(root);
         else if (path == "config.json") ReadModelConfig(root);
     }
@@ -128,7 +130,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         ? card.BaseRelation.Equals("adapter", StringComparison.OrdinalIgnoreCase)
         : !HasFullWeights && (card.Library.Equals("peft", StringComparison.OrdinalIgnoreCase)
             || card.Tags.Any(tag => _adapterTags.Contains(tag.ToLowerInvariant()))
-            || paths.Any(path => GetFileName(path) == "adapter_config.json"));
+            || paths.Any(path => ModelPath.GetFileName(path) == "adapter_config.json"));
 
     private void ReadAdapterConfig(JsonElement root)
     {
@@ -199,6 +201,4 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
             return "";
         }
     }
-
-    private static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 }

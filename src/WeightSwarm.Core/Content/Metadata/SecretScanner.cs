@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
@@ -36,7 +38,7 @@ public static class SecretScanner
     /// </summary>
     public static bool IsEssential(string path) =>
         _loaderSuffixes.Any(suffix => path.EndsWith(suffix, StringComparison.Ordinal))
-        || _loaderFiles.Contains(path[(path.LastIndexOf('/') + 1)..]) || CompanionFileFinder.IsDocument(path);
+        || _loaderFiles.Contains(ModelPath.GetFileName(path)) || CompanionFileFinder.IsDocument(path);
 
     // A token is one long run of letters and digits, unlike a name such as hf_llama3_8b_instruct_merged_step_2000.
     private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix, bool hasUnderscores = false)

@@ -24,7 +24,7 @@ public enum CatalogueMatchKind
 /// <see cref="ModelReferenceResolver"/>, which resolves a command's argument to one entry, it returns every entry that
 /// may help, including withdrawn ones.
 /// </summary>
-public static class CatalogueFuzzySearch
+internal static class CatalogueFuzzySearch
 {
     // git shows seven characters of a commit.
     internal const int MinCommitLength = 7;

@@ -41,7 +41,7 @@ public sealed class CuratorBudgetChecker
     /// <summary>Checks all catalogue entries against their signers' storage budgets in the network rules.</summary>
     public static CuratorBudgetChecker Compute(Charter? charter, IEnumerable<AuthoredCatalogueEntry> entries)
     {
-        var curation = new CuratorBudgetChecker();
+        var checker = new CuratorBudgetChecker();
         foreach (var author in entries.Where(e => e.Entry.Active).GroupBy(e => e.Author))
         {
             var budget = charter?.FindCurator(author.Key)?.BudgetBytes ?? 0;
@@ -50,10 +50,10 @@ public sealed class CuratorBudgetChecker
             {
                 var fits = budget == 0 || entry.Entry.Bytes <= budget - bytes;
                 if (fits) (count, bytes) = (count + 1, bytes + entry.Entry.Bytes);
-                else if (curation._overBudget.Add((author.Key, entry.Entry.ModelId))) over++;
+                else if (checker._overBudget.Add((author.Key, entry.Entry.ModelId))) over++;
             }
-            curation._accounts[author.Key] = new CuratorBudgetUsage(count, bytes, over);
+            checker._accounts[author.Key] = new CuratorBudgetUsage(count, bytes, over);
         }
-        return curation;
+        return checker;
     }
 }

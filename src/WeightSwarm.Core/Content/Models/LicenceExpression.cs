@@ -19,9 +19,7 @@ internal sealed class LicenceExpression
     /// <summary>Parses any text. If it is not a valid expression, only its identifiers are used.</summary>
     public static LicenceExpression Parse(string licence)
     {
-        var words = AsciiCase.ToLower(licence)
-            .Replace("(", " ( ", StringComparison.Ordinal).Replace(")", " ) ", StringComparison.Ordinal)
-            .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var words = SpdxLicenceValidator.Tokenise(AsciiCase.ToLower(licence));
         var terms = new List<string>(words.Length);
         var isValid = TryConvertToPostfix(JoinExceptions(words), terms) && IsWellFormed(terms);
         return new LicenceExpression([.. terms], isValid);

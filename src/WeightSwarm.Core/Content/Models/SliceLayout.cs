@@ -30,9 +30,6 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);
 
-    /// <summary>Number of model slices.</summary>
-    public int Slices => SliceLeaves.Length;
-
     private static int ComputePiecesPerSlice(int pieces, long pieceLength, long sliceBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(sliceBytes, 1);

@@ -32,9 +32,8 @@ public sealed class SliceSet : IEquatable<SliceSet>
     {
         var bits = bitmap[..Math.Min(bitmap.Length, (slices + 7) / 8)].ToArray();
         if (slices % 8 != 0 && bits.Length == slices / 8 + 1) bits[^1] &= (byte)((1 << slices % 8) - 1);
-        var used = bits.Length;
-        while (used > 0 && bits[used - 1] == 0) used--;
-        return used == 0 ? Empty : new SliceSet(bits[..used]);
+        var used = bits.AsSpan().TrimEnd((byte)0);
+        return used.IsEmpty ? Empty : new SliceSet(used.ToArray());
     }
 
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>

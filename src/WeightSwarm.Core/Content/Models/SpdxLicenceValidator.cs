@@ -55,7 +55,7 @@ public static class SpdxLicenceValidator
         var spelled = opens || word == ")" ? word : isOperator ? word.ToUpperInvariant() : null;
         if (spelled == "WITH" && canonical[^1] == ")")
             return Fail("WITH must follow a licence, not a parenthesis");
-        spelled ??= state.ExpectsException ? LookUp(_exceptions, word) : FindIdentifier(word);
+        spelled ??= state.ExpectsException ? _exceptions.GetValueOrDefault(word) : FindIdentifier(word);
         if (spelled is null) return CreateUnknownError(word, state.ExpectsException);
         state.ExpectsLicence = opens || isOperator;
         state.ExpectsException = spelled == "WITH";
@@ -65,9 +65,9 @@ public static class SpdxLicenceValidator
 
     private static string? FindIdentifier(string word)
     {
-        if (LookUp(_identifiers, word) is { } identifier) return identifier;
-        if (word.EndsWith('+') && LookUp(_identifiers, word[..^1]) is { } orLater) return orLater + "+";
-        if (LookUp(_weightLicences, word) is { } weights) return weights;
+        if (_identifiers.GetValueOrDefault(word) is { } identifier) return identifier;
+        if (word.EndsWith('+') && _identifiers.GetValueOrDefault(word[..^1]) is { } orLater) return orLater + "+";
+        if (_weightLicences.GetValueOrDefault(word) is { } weights) return weights;
         if (!word.StartsWith(ReferencePrefix, StringComparison.OrdinalIgnoreCase)) return null;
         var rest = word[ReferencePrefix.Length..];
         var isReference = rest.Length > 0 && rest.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-');
@@ -115,14 +115,12 @@ public static class SpdxLicenceValidator
         return new string([.. rest.Where(char.IsAsciiLetterOrDigit)]).ToUpperInvariant();
     }
 
-    private static string[] Tokenise(string expression) => expression
+    internal static string[] Tokenise(string expression) => expression
         .Replace("(", " ( ", StringComparison.Ordinal).Replace(")", " ) ", StringComparison.Ordinal)
         .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
     private static string Join(IEnumerable<string> words) => string.Join(' ', words)
         .Replace("( ", "(", StringComparison.Ordinal).Replace(" )", ")", StringComparison.Ordinal);
-
-    private static string? LookUp(SortedDictionary<string, string> table, string word) => table.GetValueOrDefault(word);
 
     private static SortedDictionary<string, string> BuildTable(string words)
     {

@@ -53,7 +53,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
             return Fail($"it has {pieces} pieces; 1 to {Metainfo.MaxPieces} are accepted");
         var layers = ReadLayers(root, files, out var layerNode);
         if (layers is null) return null;
-        files = TorrentFileLayout.AddPadding(files, _pieceLength, _files.Count > 1);
+        files = TorrentFileLayout.AddPadding(files, _pieceLength);
         return BuildParts(info, layerNode, layers, files, (int)pieces);
     }
 

@@ -20,7 +20,7 @@ internal static class TorrentFileLayout
             // The caller rejects a torrent over the limit; clamping only prevents overflow until then.
             var first = Math.Min(pieces, Metainfo.MaxPieces);
             count = Math.Min(count, Metainfo.MaxPieces + 1);
-            placed.Add(new MetainfoFileEntry(path, bytes, root, first * pieceLength, 0, (int)first, (int)count));
+            placed.Add(new MetainfoFileEntry(path, bytes, root, PadBytes: 0, (int)first, (int)count));
             pieces += count;
         }
         return placed.DrainToImmutable();
@@ -31,8 +31,8 @@ internal static class TorrentFileLayout
     /// libtorrent since 2.0.8.
     /// </summary>
     public static ImmutableArray<MetainfoFileEntry> AddPadding(
-        ImmutableArray<MetainfoFileEntry> files, long pieceLength, bool hasMultipleFiles) =>
-        hasMultipleFiles ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
+        ImmutableArray<MetainfoFileEntry> files, long pieceLength) =>
+        files.Length > 1 ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
             : files;
 
     public static ImmutableArray<MetainfoFileEntry> RemoveTailPadding(ImmutableArray<MetainfoFileEntry> files) =>

@@ -65,7 +65,7 @@ public sealed class SliceLayoutTests
         var built = MetainfoBuilder.Build("n", K, [file], new byte[20 * pieces], out var torrent);
         var layout = SliceLayout.Compute(MetainfoTests.AssertValid((built, torrent)), K);
         Assert.Equal(perSlice, layout.PiecesPerSlice);
-        Assert.InRange(layout.Slices, 1, SliceLayout.MaxSlices);
+        Assert.InRange(layout.SliceLeaves.Length, 1, SliceLayout.MaxSlices);
         Assert.Equal(pieces, layout.SliceLeaves.Sum());
     }
 
@@ -81,7 +81,7 @@ public sealed class SliceLayoutTests
                 .Append(("z", new byte[1])).ToArray();
             var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, files));
             var layout = SliceLayout.Compute(metainfo, random.Next(1, 5) * K);
-            for (var slice = 0; slice < layout.Slices; slice++)
+            for (var slice = 0; slice < layout.SliceLeaves.Length; slice++)
             {
                 var pieces = Enumerable.Range(slice * layout.PiecesPerSlice, layout.PiecesPerSlice)
                     .Where(piece => piece < metainfo.Pieces);
