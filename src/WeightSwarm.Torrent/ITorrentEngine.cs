@@ -263,8 +263,8 @@ public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOn
 /// total includes wasted bytes.
 /// </summary>
 public sealed record TorrentStatus(
-    string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long UploadBytesPerSecond,
-    long TotalWantedBytes, long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
+    string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long TotalWantedBytes,
+    long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
 
 /// <summary>The lifecycle state of a torrent.</summary>
 public enum TorrentState

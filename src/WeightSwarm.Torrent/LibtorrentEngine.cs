@@ -113,7 +113,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }, cancellation);
 
     /// <summary>Returns the number of torrents that are in memory.</summary>
-    public int CountLoaded() => _torrents.Loaded.Count();
+    internal int CountLoaded() => _torrents.Loaded.Count();
 
     /// <inheritdoc />
     public Task SetPiecePrioritiesAsync(string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation) =>
@@ -125,7 +125,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         }, cancellation);
 
     /// <summary>Returns the current piece priorities; null if the torrent is unknown.</summary>
-    public Task<byte[]?> GetPiecePrioritiesAsync(string key, CancellationToken cancellation) =>
+    internal Task<byte[]?> GetPiecePrioritiesAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync(key, static torrent => torrent.GetPriorities(), cancellation);
 
     /// <inheritdoc />
@@ -159,7 +159,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
             torrent.GetPeers(), static peer => new TorrentPeer(
-                peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces, peer.Downloaded, peer.Uploaded)),
+                peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces)),
             cancellation);
 
     /// <inheritdoc />

@@ -1,22 +1,14 @@
-using System.Text;
 using WeightSwarm.Torrent.Interop;
 using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent;
-
-/// <summary>
-/// A summary of a .torrent file as libtorrent parses it. <c>Key</c> identifies the torrent, as returned by
-/// <see cref="ITorrentEngine.AddAsync"/>. <c>PieceLength</c> is in bytes; a file's last piece may be shorter.
-/// <c>TotalBytes</c> includes pad files.
-/// </summary>
-public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, long TotalBytes);
 
 /// <summary>One file of a .torrent that is being created, with its piece hashes.</summary>
 /// <param name="Path">The path within the torrent's folder, with '/' as the separator.</param>
 /// <param name="Length">Size in bytes.</param>
 /// <param name="PieceHashes">The BEP 52 piece layer, 32 bytes per piece. For a file of at most one piece, its pieces
 /// root; for an empty file, empty.</param>
-public sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
+internal sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
 
 /// <summary>
 /// Parses and builds .torrent files with libtorrent. WeightSwarm has its own builder and validator, which the tests
@@ -26,7 +18,7 @@ public static unsafe class LibtorrentMetainfo
 {
     /// <summary>Parses a .torrent file as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
     /// <exception cref="TorrentEngineException">The engine would reject the metainfo.</exception>
-    public static MetainfoSummary Describe(ReadOnlySpan<byte> metainfo)
+    public static (string Key, int Pieces) Describe(ReadOnlySpan<byte> metainfo)
     {
         NativeLibraryCheck.Run();
         fixed (byte* bytes = metainfo)
@@ -35,7 +27,7 @@ public static unsafe class LibtorrentMetainfo
             NativeMetainfo result;
             var code = NativeMethods.ws_metainfo_describe(new NativeSpan(bytes, metainfo.Length), &result, &error);
             Check(code, &error, "read the metainfo");
-            return new MetainfoSummary(result.GetKey(), result.Pieces, result.PieceLength, result.TotalBytes);
+            return (result.GetKey(), result.Pieces);
         }
     }
 
@@ -46,20 +38,20 @@ public static unsafe class LibtorrentMetainfo
     /// <param name="v1Hashes">20 bytes per piece, computed over the files in path order with pad files between
     /// them.</param>
     /// <exception cref="TorrentEngineException">libtorrent rejects the files, or hashes are missing.</exception>
-    public static byte[] Create(
+    internal static byte[] Create(
         string name, long pieceLength, IReadOnlyList<NewMetainfoFile> files, ReadOnlySpan<byte> v1Hashes)
     {
         NativeLibraryCheck.Run();
-        using var arena = new PinnedMemoryScope();
+        using var pins = new PinnedMemoryScope();
         var natives = new NativeNewMetainfoFile[files.Count];
         for (var i = 0; i < files.Count; i++)
             natives[i] = new NativeNewMetainfoFile
             {
-                Path = arena.Pin(Encoding.UTF8.GetBytes(files[i].Path)),
+                Path = pins.Pin(files[i].Path),
                 Length = files[i].Length,
-                PieceHashes = arena.Pin(files[i].PieceHashes),
+                PieceHashes = pins.Pin(files[i].PieceHashes),
             };
-        var nameSpan = arena.Pin(Encoding.UTF8.GetBytes(name));
+        var nameSpan = pins.Pin(name);
         fixed (NativeNewMetainfoFile* first = natives)
         fixed (byte* hashes = v1Hashes)
         {

@@ -6,5 +6,4 @@ namespace WeightSwarm.Torrent;
 /// A connected peer, with the client name it reports and the number of pieces it has. Bytes downloaded from it and
 /// uploaded to it include protocol overhead.
 /// </summary>
-public sealed record TorrentPeer(
-    IPEndPoint Address, string Client, int Pieces, long DownloadedBytes, long UploadedBytes);
+public sealed record TorrentPeer(IPEndPoint Address, string Client, int Pieces);

@@ -18,7 +18,7 @@ internal sealed class EncryptedHandshakeResolver(
     // Long enough for a client to fall back to plaintext.
     private readonly TimeSpan _fallbackTime = limits.IdleTimeout / 10;
     // Long enough for a client's next attempt.
-    private readonly TimeSpan _memoryTime = limits.IdleTimeout * 10;
+    private readonly TimeSpan _retentionTime = limits.IdleTimeout * 10;
     private readonly Dictionary<IPAddress, (int Connections, long FirstAt, long LastAt)> _silent = [];
     private readonly Dictionary<IPAddress, long> _namedAt = [];
     private readonly List<(RegisteredTorrent Torrent, IPEndPoint Peer)> _requests = [];
@@ -73,7 +73,7 @@ internal sealed class EncryptedHandshakeResolver(
                 if (limits.Time.GetElapsedTime(at) >= _fallbackTime)
                     _namedAt.Remove(peer);
             foreach (var (peer, known) in _silent)
-                if (limits.Time.GetElapsedTime(known.LastAt) >= _memoryTime)
+                if (limits.Time.GetElapsedTime(known.LastAt) >= _retentionTime)
                     _silent.Remove(peer);
             isWanted = !loader.KeepsAll && _silent.Values.Any(known => known.Connections > SilentConnections
                     && limits.Time.GetElapsedTime(known.FirstAt) >= _fallbackTime

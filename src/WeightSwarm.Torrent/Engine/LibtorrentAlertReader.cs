@@ -99,16 +99,6 @@ internal sealed class LibtorrentAlertReader
             case NativeAlertType.FileError or NativeAlertType.TorrentError:
                 ReportError(torrent, in alert);
                 break;
-            default:
-                HandleReply(torrent, in alert);
-                break;
-        }
-    }
-
-    private static void HandleReply(LoadedTorrent torrent, in NativeAlert alert)
-    {
-        switch (alert.Type)
-        {
             case NativeAlertType.Paused:
                 torrent.Flushes.Expect();
                 break;

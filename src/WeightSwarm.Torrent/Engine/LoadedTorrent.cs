@@ -6,7 +6,7 @@ namespace WeightSwarm.Torrent.Engine;
 internal sealed class LoadedTorrent
 {
     private readonly Lock _lock = new();
-    private readonly bool[] _announced;
+    private readonly bool[] _reported;
     private int _removing;
     private bool _isFrozen;
     private bool _checking = true;
@@ -23,7 +23,7 @@ internal sealed class LoadedTorrent
         Fetched = new MerkleTreeReservations(owner, trees, limits);
         ReadOnly = spec.ReadOnly;
         AdditionId = spec.AdditionId;
-        _announced = new bool[owner.Pieces];
+        _reported = new bool[owner.Pieces];
     }
 
     public NativeTorrent Native { get; }
@@ -33,7 +33,7 @@ internal sealed class LoadedTorrent
     public string Key => Owner.Key;
     public bool ReadOnly { get; }
     public long AdditionId { get; }
-    public int Pieces => _announced.Length;
+    public int Pieces => _reported.Length;
 
     public FlushWaitQueue Flushes { get; } = new();
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -64,7 +64,7 @@ internal sealed class LoadedTorrent
     /// <summary>Marks pieces as already verified and reported. Call before adding the torrent to libtorrent.</summary>
     public void Trust(RunLengthPieceMap have, bool checksFiles)
     {
-        have.ToFlags().CopyTo(_announced, 0);
+        have.ToFlags().CopyTo(_reported, 0);
         _checking = checksFiles;
     }
 
@@ -72,7 +72,7 @@ internal sealed class LoadedTorrent
     public bool Lacks(RunLengthPieceMap priorities, int start, int end)
     {
         lock (_lock)
-            return priorities.HasSetPieceMissingFrom(_announced, start, end);
+            return priorities.HasSetPieceMissingFrom(_reported, start, end);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal sealed class LoadedTorrent
             if (_checking || _error.Length > 0 && Fetched.Any)
                 return null;
             _isFrozen = true;
-            return RunLengthPieceMap.Encode(_announced);
+            return RunLengthPieceMap.Encode(_reported);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class LoadedTorrent
             _isFrozen = false;
             _finishedWhileChecking = false;
             _error = "";
-            Array.Clear(_announced);
+            Array.Clear(_reported);
         }
     }
 
@@ -130,8 +130,8 @@ internal sealed class LoadedTorrent
         {
             _checking = false;
             for (var piece = 0; piece < have.Length; piece++)
-                _announced[piece] &= have[piece];
-            return (CollectUnannounced(have), _finishedWhileChecking);
+                _reported[piece] &= have[piece];
+            return (CollectUnreported(have), _finishedWhileChecking);
         }
     }
 
@@ -143,9 +143,9 @@ internal sealed class LoadedTorrent
     {
         lock (_lock)
         {
-            if (_checking || _isFrozen || _announced[piece])
+            if (_checking || _isFrozen || _reported[piece])
                 return false;
-            return _announced[piece] = true;
+            return _reported[piece] = true;
         }
     }
 
@@ -153,7 +153,7 @@ internal sealed class LoadedTorrent
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
-            return _checking || _isFrozen ? [] : CollectUnannounced(have);
+            return _checking || _isFrozen ? [] : CollectUnreported(have);
     }
 
     /// <summary>Records that the download has finished. Returns true if the event should be published now.</summary>
@@ -178,10 +178,7 @@ internal sealed class LoadedTorrent
     }
 
     /// <summary>Fails all current and future calls that wait on this torrent.</summary>
-    public void Fail(Exception error)
-    {
-        Flushes.Fail(error);
-    }
+    public void Fail(Exception error) => Flushes.Fail(error);
 
     public TorrentStatus GetStatus()
     {
@@ -190,7 +187,7 @@ internal sealed class LoadedTorrent
         var error = Error is { Length: > 0 } known ? known : native.GetErrorText();
         return new TorrentStatus(
             Key, stopped ? TorrentState.Error : (TorrentState)native.State, stopped ? error : "", native.Peers,
-            native.DownloadRate, native.UploadRate, native.TotalWanted, native.TotalWantedDone,
+            native.DownloadRate, native.TotalWanted, native.TotalWantedDone,
             native.TotalDownloaded, native.TotalUploaded);
     }
 
@@ -211,14 +208,14 @@ internal sealed class LoadedTorrent
                 $"Torrent {Key} has stopped: {error}. Remove the cause, then check it again.");
     }
 
-    private List<int> CollectUnannounced(bool[] have)
+    private List<int> CollectUnreported(bool[] have)
     {
         var found = new List<int>();
         for (var piece = 0; piece < have.Length; piece++)
         {
-            if (!have[piece] || _announced[piece])
+            if (!have[piece] || _reported[piece])
                 continue;
-            _announced[piece] = true;
+            _reported[piece] = true;
             found.Add(piece);
         }
         return found;

@@ -319,7 +319,7 @@ internal sealed class RegisteredTorrent
         var wanted = _priorities.CountSet() * (Stored?.PieceLength ?? 0);
         var state = _have.CountSet() == Pieces ? TorrentState.Seeding
             : IsFetchingIn(0, Pieces) ? TorrentState.Checking : TorrentState.Finished;
-        return new TorrentStatus(Key, state, "", 0, 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
+        return new TorrentStatus(Key, state, "", 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
     }
 
     private LoadedTorrent? EnsureLoaded(IPAddress? requester, byte[]? metainfo = null)

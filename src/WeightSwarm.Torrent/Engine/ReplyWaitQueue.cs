@@ -22,8 +22,6 @@ internal sealed class ReplyWaitQueue<T>
 
     public void CompleteNext(T value) => Dequeue()?.TrySetResult(value);
 
-    public void FailNext(Exception error) => Dequeue()?.TrySetException(error);
-
     /// <summary>Fails all current and future waiters.</summary>
     public void Fail(Exception error)
     {

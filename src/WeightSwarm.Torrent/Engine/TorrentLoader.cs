@@ -28,7 +28,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
     public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
-        torrent.Loaded is not null || HasRoomFor(requester) && torrent.TryLoad(requester);
+        torrent.Loaded is not null || HasMemoryFor(requester) && torrent.TryLoad(requester);
 
     /// <summary>
     /// Tries to load a torrent into memory when a peer asks for it in an unencrypted BitTorrent handshake. Runs on
@@ -37,7 +37,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     public void OnHandshake(string infoHash, IPAddress requester)
     {
         if (!_handshakeRead.IsCompleted || torrents.FindByInfoHash(infoHash) is not { IsWorthLoading: true } torrent
-            || !HasRoomFor(requester)) return;
+            || !HasMemoryFor(requester)) return;
         var read = Task.Factory.StartNew(
             torrent.Stored!.Read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _handshakeRead = read;
@@ -74,7 +74,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
                 torrent.TryLoad();
     }
 
-    private bool HasRoomFor(IPAddress requester)
+    private bool HasMemoryFor(IPAddress requester)
     {
         var (all, own) = (0L, 0L);
         foreach (var torrent in torrents.Loaded)

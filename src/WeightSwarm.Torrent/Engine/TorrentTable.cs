@@ -188,12 +188,9 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
         }
     }
 
-    private static (string Key, int Pieces) Identify(TorrentSpec spec)
-    {
-        if (spec.Stored is { } stored) return (stored.Key, stored.FilePieces.Sum());
-        var metainfo = LibtorrentMetainfo.Describe(spec.Metainfo.Span);
-        return (metainfo.Key, metainfo.Pieces);
-    }
+    private static (string Key, int Pieces) Identify(TorrentSpec spec) => spec.Stored is { } stored
+        ? (stored.Key, stored.FilePieces.Sum())
+        : LibtorrentMetainfo.Describe(spec.Metainfo.Span);
 
     private static void CheckPieces(TorrentSpec spec, string key, int pieces)
     {

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using System.Text;
 using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent.Interop;
@@ -12,27 +11,23 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
 
     public void Add(TorrentSpec spec, ReadOnlySpan<byte> have, bool checksFiles)
     {
-        var folderBytes = Encoding.UTF8.GetBytes(spec.SaveFolder);
         using var pins = new PinnedMemoryScope();
         var folders = spec.Folders.Select(each => new NativeSaveFolder
         {
-            Path = pins.Pin(Encoding.UTF8.GetBytes(each.Path)),
+            Path = pins.Pin(each.Path),
             SlicePieces = each.SlicePieces,
             ReadOnly = each.ReadOnly ? 1 : 0,
         }).ToArray();
         fixed (NativeSaveFolder* allFolders = folders)
-        fixed (byte* metainfo = spec.Metainfo.Span)
-        fixed (byte* priorities = spec.PiecePriorities.Span)
         fixed (byte* pieces = have)
-        fixed (byte* folder = folderBytes)
         {
             NativeError error;
             var add = new NativeAddTorrentParams
             {
                 Tag = tag,
-                Metainfo = new NativeSpan(metainfo, spec.Metainfo.Length),
-                SaveFolder = new NativeSpan(folder, folderBytes.Length),
-                Priorities = new NativeSpan(priorities, spec.PiecePriorities.Length),
+                Metainfo = pins.Pin(spec.Metainfo),
+                SaveFolder = pins.Pin(spec.SaveFolder),
+                Priorities = pins.Pin(spec.PiecePriorities),
                 Have = new NativeSpan(pieces, have.Length),
                 Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0)
                     | (spec.Private ? NativeAddTorrentParams.Private : 0)
@@ -135,26 +130,18 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
 
     public void AddWebSeed(string url)
     {
-        var bytes = Encoding.UTF8.GetBytes(url);
-        fixed (byte* text = bytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_torrent_add_web_seed(
-                session, tag, new NativeSpan(text, bytes.Length), &error);
-            Check(result, &error, $"add the web seed {url}");
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_torrent_add_web_seed(session, tag, pins.Pin(url), &error);
+        Check(result, &error, $"add the web seed {url}");
     }
 
-    public void AddTracker(string url)
+    private void AddTracker(string url)
     {
-        var bytes = Encoding.UTF8.GetBytes(url);
-        fixed (byte* text = bytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_torrent_add_tracker(
-                session, tag, new NativeSpan(text, bytes.Length), &error);
-            Check(result, &error, $"add the tracker {url}");
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_torrent_add_tracker(session, tag, pins.Pin(url), &error);
+        Check(result, &error, $"add the tracker {url}");
     }
 
     /// <summary>Returns the .torrent of a magnet link; empty until a peer has sent it.</summary>
@@ -168,14 +155,10 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
 
     public void RemoveWebSeed(string url)
     {
-        var bytes = Encoding.UTF8.GetBytes(url);
-        fixed (byte* text = bytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_torrent_remove_web_seed(
-                session, tag, new NativeSpan(text, bytes.Length), &error);
-            Check(result, &error, $"remove the web seed {url}");
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_torrent_remove_web_seed(session, tag, pins.Pin(url), &error);
+        Check(result, &error, $"remove the web seed {url}");
     }
 
     public void Stop()

@@ -57,25 +57,19 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>
     public NativeTorrent AddMagnet(ulong tag, string magnet)
     {
-        var bytes = Encoding.UTF8.GetBytes(magnet);
-        fixed (byte* text = bytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_magnet_add(_handle, tag, new NativeSpan(text, bytes.Length), &error);
-            Check(result, &error, $"look for {magnet}");
-            return GetTorrent(tag);
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_magnet_add(_handle, tag, pins.Pin(magnet), &error);
+        Check(result, &error, $"look for {magnet}");
+        return GetTorrent(tag);
     }
 
     public void Apply(string settings)
     {
-        var bytes = Encoding.UTF8.GetBytes(settings);
-        fixed (byte* text = bytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_session_apply(_handle, new NativeSpan(text, bytes.Length), &error);
-            Check(result, &error, "apply settings");
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_session_apply(_handle, pins.Pin(settings), &error);
+        Check(result, &error, "apply settings");
     }
 
     public byte[] SaveState()
@@ -92,16 +86,10 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     /// </summary>
     public void Bind(string device, IPAddress loopback)
     {
-        var (deviceBytes, loopbackBytes) = (Encoding.UTF8.GetBytes(device), Encoding.UTF8.GetBytes($"{loopback}"));
-        fixed (byte* deviceText = deviceBytes)
-        fixed (byte* loopbackText = loopbackBytes)
-        {
-            NativeError error;
-            var result = NativeMethods.ws_session_bind(
-                _handle, new NativeSpan(deviceText, deviceBytes.Length),
-                new NativeSpan(loopbackText, loopbackBytes.Length), &error);
-            Check(result, &error, $"bind to the interface '{device}'");
-        }
+        using var pins = new PinnedMemoryScope();
+        NativeError error;
+        var result = NativeMethods.ws_session_bind(_handle, pins.Pin(device), pins.Pin($"{loopback}"), &error);
+        Check(result, &error, $"bind to the interface '{device}'");
     }
 
     public void ListenAgain()

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 
 namespace WeightSwarm.Torrent.Interop;
 
@@ -13,6 +14,9 @@ internal sealed unsafe class PinnedMemoryScope : IDisposable
         _pins.Add(pin);
         return new NativeSpan((byte*)pin.Pointer, memory.Length);
     }
+
+    /// <summary>Pins a UTF-8 copy of the text, without a terminator.</summary>
+    public NativeSpan Pin(string text) => Pin(Encoding.UTF8.GetBytes(text));
 
     public void Dispose()
     {

@@ -105,7 +105,7 @@ internal sealed class SimulatedTorrent
             : Have.All(static present => present) ? TorrentState.Seeding
             : wanted.All(piece => Have[piece]) ? TorrentState.Finished : TorrentState.Downloading;
         return new TorrentStatus(
-            Key, state, Error, peers, 0, 0, wanted.Sum(piece => (long)Metainfo.GetPayloadBytes(piece)),
+            Key, state, Error, peers, 0, wanted.Sum(piece => (long)Metainfo.GetPayloadBytes(piece)),
             wanted.Where(piece => Have[piece]).Sum(piece => (long)Metainfo.GetPayloadBytes(piece)), Downloaded,
             Uploaded);
     }
