@@ -70,12 +70,18 @@ internal sealed class CliSession(
     }
 
     /// <summary>Asks a yes-or-no question on stderr. Enter gives the default, and the end of input means no.</summary>
-    public bool Confirm(string question, bool byDefault)
+    public bool Confirm(string question, bool byDefault = false)
     {
-        terminal.Error.Write($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ");
-        terminal.Error.Flush();
-        var answer = terminal.In.ReadLine()?.Trim().ToLowerInvariant();
+        var answer = ReadAnswer($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ")?.ToLowerInvariant();
         return answer is "y" or "yes" || byDefault && answer is "";
+    }
+
+    /// <summary>Prints a prompt on stderr and returns the trimmed answer; null at the end of input.</summary>
+    public string? ReadAnswer(string prompt)
+    {
+        terminal.Error.Write(prompt);
+        terminal.Error.Flush();
+        return terminal.In.ReadLine()?.Trim();
     }
 
     /// <summary>Prints a hint on stderr, except with <c>--json</c>.</summary>

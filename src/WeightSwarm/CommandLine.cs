@@ -8,11 +8,8 @@ using WeightSwarm.Cli.Usage;
 namespace WeightSwarm.Cli;
 
 /// <summary>Builds the command tree and global options, runs a command and reports its errors.</summary>
-internal sealed class CommandLine
+internal sealed class CommandLine(Terminal terminal, HostMachine machine, DaemonRunner daemon)
 {
-    private readonly Terminal _terminal;
-    private readonly CliCommandFactory _commands;
-
     private readonly Option<string?> _state = new("--state")
     {
         Description = "State folder of the daemon (default: WEIGHTSWARM_STATE, else ~/.local/state/weightswarm if it " +
@@ -33,82 +30,83 @@ internal sealed class CommandLine
         Recursive = true,
     };
 
-    /// <param name="terminal">The terminal to print to.</param>
-    /// <param name="machine">The machine that <c>service</c> installs on.</param>
-    /// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
-    public CommandLine(Terminal terminal, HostMachine machine, DaemonRunner? daemon)
-    {
-        (_terminal, Machine) = (terminal, machine);
-        _commands = new CliCommandFactory(this, machine, daemon);
-    }
+    public HostMachine Machine => machine;
 
-    public HostMachine Machine { get; }
+    public DaemonRunner RunDaemon => daemon;
 
-    public RootCommand Root => field ??= CreateRoot(_commands.All);
+    public RootCommand Root => field ??= CreateRoot(CliCommandFactory.CreateAll(this));
 
     /// <summary>Parses and runs a command line and returns the exit code.</summary>
     public async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (args.Length == 0 && _terminal.OutIsTerminal)
+        if (args.Length == 0 && terminal.OutIsTerminal)
         {
-            TopLevelHelpAction.Write(Root, _terminal);
+            TopLevelHelpAction.Write(Root, terminal);
             return (int)ExitCode.Usage;
         }
         var parsed = Parse(args);
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
             return (int)Report(
                 new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"),
-                _terminal);
+                terminal);
         var configuration = new InvocationConfiguration
         {
-            Output = _terminal.Out,
-            Error = _terminal.Error,
+            Output = terminal.Out,
+            Error = terminal.Error,
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = null,
         };
         return await parsed.InvokeAsync(configuration, cancellation);
     }
 
-    /// <summary>Sets a command's action, which reads the options, runs the command and reports errors.</summary>
+    /// <summary>Sets the action of a command that has no options of its own.</summary>
+    public void Bind(Command command, Func<CliSession, Task<ExitCode>> run) =>
+        Bind(command, (_, session) => run(session));
+
+    /// <summary>Sets a command's action, which reads the options and passes them to <paramref name="run"/>.</summary>
     public void Bind<TOptions>(
         Command command, Func<ParseResult, TOptions> options, Func<TOptions, CliSession, Task<ExitCode>> run) =>
+        Bind(command, (parsed, session) => run(options(parsed), session));
+
+    /// <summary>Sets a command's action, and turns its expected failures into a message and an exit code.</summary>
+    public void Bind(Command command, Func<ParseResult, CliSession, Task<ExitCode>> run) =>
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
-            var terminal = _terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
+            var output = terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
             var session = new CliSession(
-                terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
+                output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
             {
-                return (int)await run(options(parsed), session);
+                return (int)await run(parsed, session);
             }
             catch (CliException e)
             {
-                return (int)Report(e, json, terminal);
+                return (int)Report(e, json, output);
             }
             catch (Exception e) when (IsInterruption(e, cancellation))
             {
                 var next = session.AfterInterrupt is { Length: > 0 } after ? $": {after}" : "";
                 return (int)Report(
-                    new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json, terminal);
+                    new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json, output);
             }
             catch (RpcException e)
             {
-                return (int)Report(DaemonErrorMapper.From(e), json, terminal);
+                return (int)Report(DaemonErrorMapper.From(e), json, output);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json, terminal);
+                return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json, output);
             }
         });
 
     private SuggestedCommandRewriter CreateSuggestedCommands(string? state, bool json) =>
-        new(word => _commands.CreateNamed([word]).Any())
+        new(word => CliCommandFactory.CreateNamed(this, [word]).Any())
         {
-            UsesSudo = !json && CliSession.IsRoot && _terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
-            ProgramPath = !json && _terminal.ErrorIsTerminal ? _terminal.FindProgramPath() : null,
+            UsesSudo = !json && CliSession.IsRoot && terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
+            ProgramPath = !json && terminal.ErrorIsTerminal ? terminal.FindProgramPath() : null,
             State = string.IsNullOrEmpty(state) ? null : Path.GetFullPath(state),
-            StateFromEnvironment = !json && _terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
+            StateFromEnvironment = !json && terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
                 ? Path.GetFullPath(named) : null,
         };
 
@@ -120,7 +118,7 @@ internal sealed class CommandLine
             _state, _json, _wide,
         };
         foreach (var command in commands) root.Subcommands.Add(command);
-        TopLevelHelpAction.Attach(root, _terminal);
+        TopLevelHelpAction.Attach(root, terminal);
         return root;
     }
 
@@ -130,7 +128,7 @@ internal sealed class CommandLine
     /// </summary>
     private ParseResult Parse(string[] args)
     {
-        var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);
+        var parsed = Parse(CreateRoot(CliCommandFactory.CreateNamed(this, args)), args);
         return parsed.CommandResult.Parent is not null && ParseErrorFormatter.Describe(parsed) is null
             ? parsed : Parse(Root, args);
     }
@@ -142,16 +140,16 @@ internal sealed class CommandLine
     private static bool IsInterruption(Exception e, CancellationToken cancellation) =>
         cancellation.IsCancellationRequested && e is (OperationCanceledException or RpcException);
 
-    private static ExitCode Report(CliException error, bool json, Terminal terminal)
+    private static ExitCode Report(CliException error, bool json, Terminal output)
     {
-        if (json) JsonOutput.WriteError(terminal.Error, error.Code, error.Message, error.Details);
+        if (json) JsonOutput.WriteError(output.Error, error.Code, error.Message, error.Details);
         else
         {
-            var text = terminal.CreateErrorOutput();
+            var text = output.CreateErrorOutput();
             text.Line($"weightswarm: {error.Message}");
             foreach (var detail in error.Details) text.Line($"  {detail}");
         }
-        terminal.Error.Flush();
+        output.Error.Flush();
         return error.ExitCode;
     }
 }

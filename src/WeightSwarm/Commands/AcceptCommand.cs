@@ -6,8 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>accept N</c>: removes a rule created by <c>decline</c>.</summary>
 internal static class AcceptCommand
 {
-    internal sealed record Options(uint Number);
-
     public static Command Create(CommandLine commandLine)
     {
         var number = new Argument<uint>("N")
@@ -25,14 +23,14 @@ internal static class AcceptCommand
         {
             number,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(number)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(number), RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(uint number, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = options.Number }, daemon.Unary());
+        var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = number }, daemon.Unary());
         ModelDeclineRuleReport.Print("accept", session, reply, text =>
         {
             text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");

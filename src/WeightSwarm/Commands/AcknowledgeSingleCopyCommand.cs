@@ -5,8 +5,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>acknowledge single-copy</c>: accepts that a node on its own has one copy of each model.</summary>
 internal static class AcknowledgeSingleCopyCommand
 {
-    private sealed record Options(bool Undo);
-
     public static Command Create(CommandLine commandLine)
     {
         var undo = new Option<bool>("--undo") { Description = "Report single copies as a problem again" };
@@ -15,16 +13,16 @@ internal static class AcknowledgeSingleCopyCommand
         {
             undo,
         };
-        commandLine.Bind(singleCopy, parsed => new Options(parsed.GetValue(undo)), RunAsync);
+        commandLine.Bind(singleCopy, parsed => parsed.GetValue(undo), RunAsync);
         return new Command("acknowledge", "Accept having a single copy, so that new problems stand out") { singleCopy };
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(bool undo, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         session.BeginChange("weightswarm doctor");
         var reply = await daemon.Client.AcknowledgeSingleCopyAsync(
-            new SingleCopyRequest { Acknowledged = !options.Undo }, daemon.Unary());
+            new SingleCopyRequest { Acknowledged = !undo }, daemon.Unary());
         session.Print(
             "acknowledge", json => json.WriteBoolean("single_copy", reply.Acknowledged),
             text => text.Hanging("", reply.Acknowledged

@@ -110,7 +110,7 @@ internal static class AddCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
@@ -161,11 +161,10 @@ internal static class AddCommand
                     throw new CliException((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 results.Add(await AddAsync(daemon, session, options, model.Path));
             }
-            catch (Exception e)
-                when (preview.Models.Count > 1 && ToCliException(e) is { ExitCode: not ExitCode.Interrupted })
+            catch (Exception e) when (preview.Models.Count > 1
+                && DaemonErrorMapper.TryFrom(e) is { ExitCode: not ExitCode.Interrupted } error)
             {
                 // One failure does not stop the other models from being added.
-                var error = ToCliException(e)!;
                 session.PrintMessage(AddModelPreviewReport.FormatProblem(model.Path, error.Message));
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
@@ -196,20 +195,15 @@ internal static class AddCommand
                 model => HuggingFaceAddRunner.CreateDependencyRequest(options, model, session))
             : [];
 
-    private static CliException? ToCliException(Exception e) =>
-        e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null);
-
     /// <summary>Shows what would be published and asks for confirmation.</summary>
     /// <exception cref="CliException">The user did not confirm.</exception>
     public static void Confirm(CliSession session, PreviewReply preview)
     {
         AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
         session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
-        if (!AskYesNo(session, "Publish it?"))
+        if (!session.Confirm("Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
-
-    public static bool AskYesNo(CliSession session, string question) => session.Confirm(question, byDefault: false);
 
     private static Task<AddResult> AddAsync(
         DaemonConnection daemon, CliSession session, Options options, string path) =>

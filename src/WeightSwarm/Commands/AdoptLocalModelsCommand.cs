@@ -19,7 +19,7 @@ internal static class AdoptLocalModelsCommand
     /// <param name="Scan">Only list the models.</param>
     /// <param name="Yes">Do not ask for confirmation.</param>
     /// <param name="Licence">Empty to use the licence that the model declares.</param>
-    internal sealed record Options(string[] Models, bool Scan, bool Yes, string Licence);
+    private sealed record Options(string[] Models, bool Scan, bool Yes, string Licence);
 
     public static Command Create(CommandLine commandLine)
     {

@@ -5,10 +5,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>completion SHELL</c> and <c>manual</c>: generate completion scripts and the man page.</summary>
 internal static class CompletionCommand
 {
-    internal sealed record Options(string Shell);
-
-    internal sealed record ManPageOptions;
-
     public static Command Create(CommandLine commandLine)
     {
         var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh or fish" };
@@ -17,10 +13,10 @@ internal static class CompletionCommand
         {
             shell,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(shell)), (options, session) =>
+        commandLine.Bind(command, parsed => parsed.GetRequiredValue(shell), (name, session) =>
         {
             var program = CommandHelpInfo.From(commandLine.Root);
-            return Print(session, "completion", "script", options.Shell switch
+            return Print(session, "completion", "script", name switch
             {
                 "bash" => BashCompletion.Generate(program),
                 "zsh" => ZshCompletion.Generate(program),
@@ -33,7 +29,7 @@ internal static class CompletionCommand
     public static Command CreateManual(CommandLine commandLine)
     {
         var command = new Command("manual", "Print the manual page, for 'man -l -'");
-        commandLine.Bind(command, _ => new ManPageOptions(), (_, session) => Print(
+        commandLine.Bind(command, session => Print(
             session, "manual", "page",
             ManualPage.Generate(CommandHelpInfo.From(commandLine.Root), VersionCommand.ProgramVersion)));
         return command;

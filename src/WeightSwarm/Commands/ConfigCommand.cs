@@ -9,11 +9,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>config</c>: shows, checks and reloads the settings.</summary>
 internal static class ConfigCommand
 {
-    /// <param name="File">Path of the configuration file; null for the default.</param>
-    internal sealed record ConfigFileOptions(string? File);
-
-    internal sealed record NoOptions;
-
     public static Option<string?> CreateFileOption() => new("--config")
     {
         Description =
@@ -28,7 +23,7 @@ internal static class ConfigCommand
         {
             CreateShow(commandLine), CreateCheck(commandLine), CreateReload(commandLine), CreateSample(commandLine),
         };
-        commandLine.Bind(command, _ => new ConfigFileOptions(null), ShowAsync);
+        commandLine.Bind(command, session => ShowAsync(file: null, session));
         return command;
     }
 
@@ -36,29 +31,29 @@ internal static class ConfigCommand
     /// Shows the running daemon's settings. Reads the configuration file instead if one is given or no daemon is
     /// running.
     /// </summary>
-    public static async Task<ExitCode> ShowAsync(ConfigFileOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(string? file, CliSession session)
     {
-        using var daemon = options.File is null ? await ConnectAsync(session, mayBeDenied: false) : null;
-        var reply = daemon is null ? SettingMapper.Map(ReadSettings(options.File, session))
+        using var daemon = file is null ? await ConnectAsync(session, mayBeDenied: false) : null;
+        var reply = daemon is null ? SettingMapper.Map(ReadSettings(file, session))
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         SettingsReport.Print(session, reply, isRunning: daemon is not null);
         return ExitCode.Ok;
     }
 
     /// <summary>Reports errors in the configuration file, and whether the running daemon has loaded it.</summary>
-    public static async Task<ExitCode> CheckAsync(ConfigFileOptions options, CliSession session)
+    private static async Task<ExitCode> CheckAsync(string? file, CliSession session)
     {
         using var daemon = await ConnectAsync(session, mayBeDenied: true);
         var running = daemon is null ? null
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         // The daemon has its own environment and may have been started with a different file.
-        var settings = running is null || options.File is not null ? ReadSettings(options.File, session)
+        var settings = running is null || file is not null ? ReadSettings(file, session)
             : NodeSettings.Read(DaemonConfigSources.Empty with { File = running.File });
         var isSame = running?.File == settings.Input.File;
         return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
 
-    public static async Task<ExitCode> ReloadAsync(NoOptions options, CliSession session)
+    private static async Task<ExitCode> ReloadAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ReloadSettingsAsync(new ReloadSettingsRequest(), daemon.Unary());
@@ -71,7 +66,7 @@ internal static class ConfigCommand
         return ExitCode.Ok;
     }
 
-    private static Task<ExitCode> PrintSampleAsync(NoOptions options, CliSession session)
+    private static Task<ExitCode> PrintSampleAsync(CliSession session)
     {
         session.Print("config-sample", json => json.WriteString("text", SampleConfig.Generate()), text =>
         {
@@ -102,7 +97,7 @@ internal static class ConfigCommand
     {
         var file = CreateFileOption();
         var command = new Command("show", "Show all settings and their sources") { file };
-        commandLine.Bind(command, parsed => new ConfigFileOptions(parsed.GetValue(file)), ShowAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(file), ShowAsync);
         return command;
     }
 
@@ -114,21 +109,21 @@ internal static class ConfigCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("check", "Check the configuration and report all errors") { file };
-        commandLine.Bind(command, parsed => new ConfigFileOptions(parsed.GetValue(file)), CheckAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(file), CheckAsync);
         return command;
     }
 
     private static Command CreateReload(CommandLine commandLine)
     {
         var command = new Command("reload", "Reload the daemon's configuration");
-        commandLine.Bind(command, _ => new NoOptions(), ReloadAsync);
+        commandLine.Bind(command, ReloadAsync);
         return command;
     }
 
     private static Command CreateSample(CommandLine commandLine)
     {
         var command = new Command("sample", "Print a sample configuration file that documents every setting");
-        commandLine.Bind(command, _ => new NoOptions(), PrintSampleAsync);
+        commandLine.Bind(command, PrintSampleAsync);
         return command;
     }
 }

@@ -11,18 +11,16 @@ internal static class CuratorCommand
     /// <param name="Scope">Prefix of model names; empty for all.</param>
     /// <param name="BudgetBytes">0 for no limit.</param>
     /// <param name="TermS">Seconds from now; 0 for no expiry.</param>
-    internal sealed record AddCuratorOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
+    private sealed record AddCuratorOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
 
     /// <param name="Node">A node id or a prefix of one.</param>
     /// <param name="SinceMs">Models added from this time on are dropped; 0 drops none.</param>
-    internal sealed record RemoveCuratorOptions(string Node, ulong SinceMs);
-
-    internal sealed record ListCuratorsOptions;
+    private sealed record RemoveCuratorOptions(string Node, ulong SinceMs);
 
     public static Command Create(CommandLine commandLine)
     {
         var list = new Command("list", "List who may add models and how much each has added");
-        commandLine.Bind(list, _ => new ListCuratorsOptions(), ListAsync);
+        commandLine.Bind(list, ListAsync);
         return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
             CreateAdd(commandLine), CreateRemove(commandLine), list,
@@ -92,7 +90,7 @@ internal static class CuratorCommand
         return 0;
     }
 
-    private static async Task<ExitCode> ListAsync(ListCuratorsOptions options, CliSession session)
+    private static async Task<ExitCode> ListAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ListCuratorsAsync(new ListCuratorsRequest(), daemon.Unary()));

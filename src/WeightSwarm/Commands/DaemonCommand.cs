@@ -15,9 +15,9 @@ internal static class DaemonCommand
 {
     /// <param name="Config">The configuration file; null for the default file, if it exists.</param>
     /// <param name="Flags">Values given on the command line, keyed by option name.</param>
-    internal sealed record Options(string? Config, ImmutableDictionary<string, ImmutableArray<string>> Flags);
+    private sealed record Options(string? Config, ImmutableDictionary<string, ImmutableArray<string>> Flags);
 
-    public static Command Create(CommandLine commandLine, DaemonRunner daemon)
+    public static Command Create(CommandLine commandLine)
     {
         var config = ConfigCommand.CreateFileOption();
         var flags = SettingTable.All.Where(setting => setting.Flag.Length > 0).Select(CreateOption).ToList();
@@ -26,12 +26,12 @@ internal static class DaemonCommand
         commandLine.Bind(command, parsed => new Options(parsed.GetValue(config), flags
                 .Where(flag => parsed.GetResult(flag) is { Implicit: false })
                 .ToImmutableDictionary(flag => flag.Name, flag => GetValues(parsed.GetResult(flag)!.Tokens))),
-            (options, session) => RunAsync(options, session, daemon));
+            (options, session) => RunAsync(options, session, commandLine.RunDaemon));
         return command;
     }
 
     /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session, DaemonRunner daemon)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session, DaemonRunner daemon)
     {
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });

@@ -6,10 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>dashboard</c>: manages access to the dashboard and the metrics from other machines.</summary>
 internal static class DashboardCommand
 {
-    internal sealed record DashboardStatusOptions;
-
-    internal sealed record CredentialOptions(bool Remove);
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("dashboard", "Show how other machines can reach the dashboard")
@@ -22,11 +18,11 @@ internal static class DashboardCommand
                 commandLine, "token", "Print a new token for reading /metrics from other machines, replacing the old",
                 "Revoke the /metrics token without creating another", SetTokenAsync),
         };
-        commandLine.Bind(command, _ => new DashboardStatusOptions(), ShowAsync);
+        commandLine.Bind(command, ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(DashboardStatusOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new ShowDashboardRequest { User = RemoteAccessReport.LocateUser(session) };
@@ -34,41 +30,41 @@ internal static class DashboardCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetPasswordAsync(CredentialOptions options, CliSession session)
+    private static async Task<ExitCode> SetPasswordAsync(bool remove, CliSession session)
     {
         // Connect first, so that nobody types a password twice for a daemon that is not running.
         using var daemon = await session.ConnectAsync();
         var request = new SetDashboardPasswordRequest
         {
             User = RemoteAccessReport.LocateUser(session),
-            Remove = options.Remove,
-            Password = options.Remove ? "" : await PasswordPrompt.ReadNewAsync(session),
+            Remove = remove,
+            Password = remove ? "" : await PasswordPrompt.ReadNewAsync(session),
         };
         RemoteAccessReport.Print(session, await daemon.Client.SetDashboardPasswordAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetTokenAsync(CredentialOptions options, CliSession session)
+    private static async Task<ExitCode> SetTokenAsync(bool remove, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetMetricsTokenRequest
         {
             User = RemoteAccessReport.LocateUser(session),
-            Remove = options.Remove,
+            Remove = remove,
         };
         var reply = await daemon.Client.SetMetricsTokenAsync(request, daemon.Unary());
-        if (options.Remove) RemoteAccessReport.Print(session, reply);
+        if (remove) RemoteAccessReport.Print(session, reply);
         else RemoteAccessReport.PrintToken(session, reply);
         return ExitCode.Ok;
     }
 
     private static Command CreateCredentialCommand(
         CommandLine commandLine, string name, string description, string removal,
-        Func<CredentialOptions, CliSession, Task<ExitCode>> run)
+        Func<bool, CliSession, Task<ExitCode>> run)
     {
         var remove = new Option<bool>("--remove") { Description = removal };
         var command = new Command(name, description) { remove };
-        commandLine.Bind(command, parsed => new CredentialOptions(parsed.GetValue(remove)), run);
+        commandLine.Bind(command, parsed => parsed.GetValue(remove), run);
         return command;
     }
 }

@@ -11,7 +11,7 @@ internal static class DeclineModelsCommand
     /// <param name="Name">Name pattern; empty for any.</param>
     /// <param name="Hazard">Hazard label; empty for any.</param>
     /// <param name="Reason">Free text shown to other nodes.</param>
-    internal sealed record Options(string Licence, ulong LargerThan, string Name, string Hazard, string Reason);
+    private sealed record Options(string Licence, ulong LargerThan, string Name, string Hazard, string Reason);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -44,7 +44,7 @@ internal static class DeclineModelsCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclineAsync(

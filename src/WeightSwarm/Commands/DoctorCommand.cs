@@ -17,20 +17,18 @@ internal static class DoctorCommand
     // A daemon with a hung disk is slow to respond.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(40);
 
-    internal sealed record Options;
-
     /// <param name="Diagnostics">Most severe first.</param>
     /// <param name="NotChecked">Descriptions of what could not be checked.</param>
     private sealed record Findings(IReadOnlyList<TroubleInfo> Diagnostics, IReadOnlyList<string> NotChecked);
 
-    public static Command Create(CommandLine commandLine, HostMachine machine)
+    public static Command Create(CommandLine commandLine)
     {
         var command = new Command("doctor", "Check this node for problems and suggest fixes");
-        commandLine.Bind(command, _ => new Options(), (_, session) => RunAsync(session, machine));
+        commandLine.Bind(command, session => RunAsync(session, commandLine.Machine));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)
+    private static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)
     {
         var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
         diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))];

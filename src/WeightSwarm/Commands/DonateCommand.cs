@@ -13,7 +13,7 @@ internal static class DonateCommand
     /// never.</param>
     /// <param name="TakeOver">Adopt the folder of a node that no longer exists.</param>
     /// <param name="Yes">Open the folder to the service without asking.</param>
-    internal sealed record Options(DonateArguments? Size, ulong DeadlineS, bool TakeOver, bool Yes);
+    private sealed record Options(DonateArguments? Size, ulong DeadlineS, bool TakeOver, bool Yes);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -60,7 +60,7 @@ internal static class DonateCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Size is not { } size) return await ShowAsync(session);
         var request = new DonateRequest

@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>donations</c>: lists the donated folders with their usage and volume status.</summary>
 internal static class DonationsCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("donations", "List the donated folders");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());

@@ -9,7 +9,7 @@ internal static class DrainCommand
     /// <param name="Action">Start, show or cancel.</param>
     /// <param name="DeadlineS">Seconds until data is deleted without waiting for other nodes; 0 for never.</param>
     /// <param name="ShouldConfirm">Whether to ask for confirmation when interactive.</param>
-    internal sealed record Options(DrainAction Action, ulong DeadlineS, bool ShouldConfirm);
+    private sealed record Options(DrainAction Action, ulong DeadlineS, bool ShouldConfirm);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -32,7 +32,7 @@ internal static class DrainCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         if (options.ShouldConfirm && session.CanAsk)
@@ -66,7 +66,7 @@ internal static class DrainCommand
         if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Notes(now.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
-        if (!AddCommand.AskYesNo(session, "Start draining?"))
+        if (!session.Confirm("Start draining?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 

@@ -26,9 +26,6 @@ internal static class EnvCommand
         ("huggingface.js", url => [$"await snapshotDownload({{ repo: \"ORG/MODEL\", hubUrl: \"{url}\" }});"]),
     ];
 
-    /// <param name="Tool">Null for the common environment variables.</param>
-    internal sealed record Options(string? Tool);
-
     public static Command Create(CommandLine commandLine)
     {
         var tool = new Argument<string?>("TOOL")
@@ -38,11 +35,11 @@ internal static class EnvCommand
         };
         tool.AcceptOnlyFromAmong([.. _tools.Select(one => one.Tool)]);
         var command = new Command("env", "Print environment variables that point tools at this node") { tool };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(tool)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(tool), RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string? tool, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
@@ -51,7 +48,7 @@ internal static class EnvCommand
         // The programs that load models run outside the node's container.
         var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false }
             ? access.EndpointUrl : FormattableString.Invariant($"http://127.0.0.1:{reply.Ports.Http}");
-        var lines = _tools.First(one => options.Tool is null || one.Tool == options.Tool).Lines(url);
+        var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.
         if (hub.Length > 0) lines = [.. lines.Where(line => line != WithholdToken)];
@@ -60,9 +57,7 @@ internal static class EnvCommand
             {
                 json.WriteString("url", url);
                 if (hub.Length > 0) json.WriteString("fallback", hub);
-                json.WriteStartArray("lines");
-                foreach (var line in lines) json.WriteStringValue(line);
-                json.WriteEndArray();
+                json.WriteStrings("lines", lines);
             },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
         // Under eval, the hints would appear in every new shell.

@@ -35,7 +35,7 @@ internal static class ExportCommand
     /// <param name="Folder">Absolute target folder; null for the program's default.</param>
     /// <param name="Files">Globs; empty for the files that the program needs.</param>
     /// <param name="Copy">Copy every file instead of linking it.</param>
-    internal sealed record Options(string Model, string To, string? Folder, string[] Files, bool Copy);
+    private sealed record Options(string Model, string To, string? Folder, string[] Files, bool Copy);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -162,7 +162,7 @@ internal static class ExportCommand
                 text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
                     + $"{ByteSize.FormatCompact(bytes)}, {how}");
                 if (outcome.OwnersFilesCopied > 0)
-                    text.Sentence(
+                    text.Line(
                         "Your own large files were copied, because an edit through a hard link would change the "
                         + "originals. Files that belong to you and are read-only are linked instead.");
                 text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));

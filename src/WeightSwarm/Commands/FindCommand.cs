@@ -11,8 +11,6 @@ internal static class FindCommand
     // File lists may have to be fetched from other nodes.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(45);
 
-    internal sealed record Options(string Query);
-
     public static Command Create(CommandLine commandLine)
     {
         var query = new Argument<string>("WHAT")
@@ -25,14 +23,14 @@ internal static class FindCommand
         {
             query,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(query)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetRequiredValue(query), RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string query, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = await CreateRequestAsync(options.Query, session);
+        var request = await CreateRequestAsync(query, session);
         var reply = await daemon.Client.FindAsync(request, daemon.Unary(_timeout));
         session.Print("find",
             json => WriteJson(json, reply), text => ModelSearchReport.Write(text, reply));

@@ -10,22 +10,19 @@ internal static class HealthCommand
     // Best first. Any level after "thin" makes the command exit with BelowThin.
     private static readonly string[] _risks = ["safe", "thin", "endangered", "critical", "lost"];
 
-    /// <param name="Model">The model to show; empty for all.</param>
-    internal sealed record Options(string Model);
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("health", "Show the number of copies and the risk level of each model") { model };
-        WatchMode.Bind(commandLine, command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
+        WatchMode.Bind(commandLine, command, (parsed, session) => RunAsync(parsed.GetValue(model) ?? "", session));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string name, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = options.Model }, daemon.Unary());
+        var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = name }, daemon.Unary());
         for (var i = 0; i < reply.Troubles.Count; i++)
             reply.Troubles[i] = DiagnosticReport.WithStateOption(session, reply.Troubles[i]);
         session.Print("health", json => WriteJson(json, reply),
@@ -78,8 +75,8 @@ internal static class HealthCommand
         else json.WriteNull("loss_within_a_year");
         if (model.LastDrill is { } drill) TestRestoreReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
-        WriteNextCopy(json, model.NextCopy);
-        UpstreamStatusFormatter.Write(json, model.Origin);
+        json.WriteObject("next_copy", model.NextCopy, WriteNextCopy);
+        json.WriteObject("origin", model.Origin, UpstreamStatusFormatter.Write);
     }
 
     private static void WriteUnreachable(Utf8JsonWriter json, ModelHealth model)
@@ -92,21 +89,13 @@ internal static class HealthCommand
         });
     }
 
-    private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo? next)
+    private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo next)
     {
-        json.WritePropertyName("next_copy");
-        if (next is null)
-        {
-            json.WriteNullValue();
-            return;
-        }
-        json.WriteStartObject();
         json.WriteNumber("bytes", next.Bytes);
         json.WriteNumber("bytes_done", next.BytesDone);
         json.WriteTime("begins_at", next.BeginsMs);
         json.WriteTime("expected_at", next.ExpectedMs);
         json.WriteOptional("waits_for", next.WaitsFor);
-        json.WriteEndObject();
     }
 
     private static uint CountUnaudited(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);

@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>invite</c>: prints an invite on a line of its own.</summary>
 internal static class InviteCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("invite", "Print an invite to this node's network");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());

@@ -6,35 +6,30 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>jobs</c>: lists and cancels the daemon's downloads.</summary>
 internal static class JobsCommand
 {
-    internal sealed record ListJobsOptions;
-
-    /// <param name="Job">Job number or model name.</param>
-    internal sealed record CancelJobOptions(string Job);
-
     public static Command Create(CommandLine commandLine)
     {
         var job = new Argument<string>("JOB") { Description = "Job number or model name" };
         var cancel = new Command("cancel", "Cancel a job and delete its partial download") { job };
-        commandLine.Bind(cancel, parsed => new CancelJobOptions(parsed.GetRequiredValue(job)), CancelAsync);
+        commandLine.Bind(cancel, parsed => parsed.GetRequiredValue(job), CancelAsync);
         var command = new Command("jobs", "List current downloads and those of the past week")
         {
             cancel,
         };
-        commandLine.Bind(command, _ => new ListJobsOptions(), ListAsync);
+        commandLine.Bind(command, ListAsync);
         return command;
     }
 
-    private static async Task<ExitCode> ListAsync(ListJobsOptions options, CliSession session)
+    private static async Task<ExitCode> ListAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.JobsAsync(new JobsRequest(), daemon.Unary()));
     }
 
-    private static async Task<ExitCode> CancelAsync(CancelJobOptions options, CliSession session)
+    private static async Task<ExitCode> CancelAsync(string job, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.CancelJobAsync(
-            new CancelJobRequest { Job = options.Job }, daemon.Unary()));
+            new CancelJobRequest { Job = job }, daemon.Unary()));
     }
 
     private static ExitCode Print(CliSession session, JobsReply reply)

@@ -7,13 +7,11 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>labels</c>: shows or sets the owner and location labels that define failure domains.</summary>
 internal static class LabelsCommand
 {
-    internal sealed record ShowLabelsOptions;
-
     /// <param name="Operator">Empty clears the label; null keeps it.</param>
     /// <param name="Site">Empty clears the label; null keeps it.</param>
     /// <param name="Asn">0 clears the label; null keeps it.</param>
     /// <param name="Country">Empty clears the label; null keeps it.</param>
-    internal sealed record SetLabelsOptions(string? Operator, string? Site, uint? Asn, string? Country);
+    private sealed record SetLabelsOptions(string? Operator, string? Site, uint? Asn, string? Country);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -21,18 +19,18 @@ internal static class LabelsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowLabelsOptions(), ShowAsync);
+        commandLine.Bind(command, ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowLabelsOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         NodeLabelsReport.Print(session, await daemon.Client.ShowLabelsAsync(new ShowLabelsRequest(), daemon.Unary()));
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetAsync(SetLabelsOptions options, CliSession session)
+    private static async Task<ExitCode> SetAsync(SetLabelsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetLabelsRequest();

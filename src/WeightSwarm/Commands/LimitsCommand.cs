@@ -7,16 +7,11 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>limits</c>: shows, sets and clears bandwidth limits, their schedules and the monthly cap.</summary>
 internal static class LimitsCommand
 {
-    internal sealed record ShowLimitsOptions;
-
     /// <param name="Up">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="Down">Bytes per second; 0 for unlimited, null for no change.</param>
     /// <param name="When">Time windows; empty for the default limit.</param>
     /// <param name="Monthly">Bytes per calendar month; 0 for unlimited, null for no change.</param>
-    internal sealed record SetLimitsOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
-
-    /// <param name="When">Time windows of the rule to remove; empty for all rules.</param>
-    internal sealed record ClearLimitsOptions(string[] When);
+    private sealed record SetLimitsOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -24,11 +19,11 @@ internal static class LimitsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowLimitsOptions(), ShowAsync);
+        commandLine.Bind(command, ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowLimitsOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         BandwidthLimitsReport.Print(
@@ -36,7 +31,7 @@ internal static class LimitsCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> SetAsync(SetLimitsOptions options, CliSession session)
+    private static async Task<ExitCode> SetAsync(SetLimitsOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new SetLimitsRequest { When = { options.When } };
@@ -47,10 +42,10 @@ internal static class LimitsCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> ClearAsync(ClearLimitsOptions options, CliSession session)
+    private static async Task<ExitCode> ClearAsync(string[] when, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new ClearLimitsRequest { When = { options.When } };
+        var request = new ClearLimitsRequest { When = { when } };
         BandwidthLimitsReport.Print(session, await daemon.Client.ClearLimitsAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
@@ -89,7 +84,7 @@ internal static class LimitsCommand
     {
         var when = CreateWhenOption("Remove only the rule for these times (default: all limits and the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
-        commandLine.Bind(command, parsed => new ClearLimitsOptions(parsed.GetValue(when) ?? []), ClearAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(when) ?? [], ClearAsync);
         return command;
     }
 

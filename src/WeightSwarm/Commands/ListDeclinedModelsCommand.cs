@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>declined</c>: lists the numbered rules that say which models this node refuses to store.</summary>
 internal static class ListDeclinedModelsCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("declined", "List this node's decline rules; 'accept N' removes one");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>ls</c>: lists the catalogue and how much of each model this node stores.</summary>
 internal static class LsCommand
 {
-    internal sealed record Options(string[] Disks, bool Verify);
+    private sealed record Options(string[] Disks, bool Verify);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -28,7 +28,7 @@ internal static class LsCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         if (options.Disks.Length > 0)
             return await OfflineDiskCommands.ListAsync(options.Disks, options.Verify, session);

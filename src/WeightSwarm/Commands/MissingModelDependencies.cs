@@ -38,7 +38,7 @@ internal static class MissingModelDependencies
             text.Line(
                 $"It also needs {model.Name}, which the network does not have: {ByteSize.FormatCompact(model.Bytes)}, "
                     + DisplayFormatter.OrDash(model.Licence));
-        return AddCommand.AskYesNo(session, needed.Count == 1 ? "Publish that too?" : "Publish those too?");
+        return session.Confirm(needed.Count == 1 ? "Publish that too?" : "Publish those too?");
     }
 
     private static async Task<PreviewInfo?> TryPreviewAsync(

@@ -12,20 +12,20 @@ internal static class ModelsToSharePrompt
     public static ImmutableArray<DiscoveredModelRow> Ask(
         CliSession session, ImmutableArray<DiscoveredModelRow> rows, bool isPrivateNetwork)
     {
-        var error = session.Terminal.Error;
         DiscoveredModelsReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
         foreach (var row in rows.Where(row => row.Status.Licence.Length > 0))
             session.PrintMessage($"{row.Title} has no local licence; Hugging Face gives {row.Status.Licence}");
         foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
-        error.Write(rows.Length == 1
-            ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
-        error.Flush();
-        var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
+        var answer = ReadSelection(session, "Share", rows.Length);
         return ParseSelection(answer, rows) ?? throw new CliException(
             ExitCode.Usage, "usage", $"'{answer}' is not a valid selection: nothing was shared");
     }
+
+    /// <summary>Asks "VERB it?" for one row or "VERB which?" for several, and returns the trimmed answer.</summary>
+    public static string ReadSelection(CliSession session, string verb, int count) => session.ReadAnswer(
+        count == 1 ? $"{verb} it? [y/N] " : $"{verb} which? [numbers such as 1,3-5, all, or Enter for none] ") ?? "";
 
     /// <summary>Parses a selection such as <c>1,3-5</c>; returns null if it is invalid.</summary>
     internal static ImmutableArray<T>? ParseSelection<T>(string answer, ImmutableArray<T> rows)

@@ -11,13 +11,11 @@ internal static class NetworkCommand
     private static readonly TimeSpan _charterTimeout = TimeSpan.FromSeconds(10), _peerTimeout = TimeSpan.FromSeconds(3),
         _dhtTimeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(200);
 
-    internal sealed record CreateNetworkOptions(
+    private sealed record CreateNetworkOptions(
         string Name, uint Copies, string Timings, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
         bool Yes);
 
-    internal sealed record JoinNetworkOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
-
-    internal sealed record ShowNetworkOptions;
+    private sealed record JoinNetworkOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -28,11 +26,11 @@ internal static class NetworkCommand
             SetNetworkRulesCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
             OfferModelsCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowNetworkOptions(), ShowWithHintsAsync);
+        commandLine.Bind(command, ShowWithHintsAsync);
         return command;
     }
 
-    public static async Task<ExitCode> CreateAsync(CreateNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> CreateAsync(CreateNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new CreateNetworkRequest
@@ -54,7 +52,7 @@ internal static class NetworkCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> JoinAsync(JoinNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> JoinAsync(JoinNetworkOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer, At = { options.At } };
@@ -121,14 +119,14 @@ internal static class NetworkCommand
         return reply;
     }
 
-    public static async Task<ExitCode> ShowAsync(ShowNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
     /// <summary>Runs plain <c>network</c>: shows the network and hints. Succeeds even if none is joined.</summary>
-    private static async Task<ExitCode> ShowWithHintsAsync(ShowNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> ShowWithHintsAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = new NetworkReply();
@@ -226,7 +224,7 @@ internal static class NetworkCommand
     private static Command CreateShow(CommandLine commandLine)
     {
         var command = new Command("show", "Show the network and its rules");
-        commandLine.Bind(command, _ => new ShowNetworkOptions(), ShowAsync);
+        commandLine.Bind(command, ShowAsync);
         return command;
     }
 

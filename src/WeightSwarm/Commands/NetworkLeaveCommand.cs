@@ -8,13 +8,11 @@ internal static class NetworkLeaveCommand
 {
     private const int MaxListed = 20;
 
-    private sealed record Options(bool Yes);
-
     public static Command Create(CommandLine commandLine)
     {
         var yes = CreateYesOption();
         var command = new Command("leave", "Leave the network; this node keeps all its files") { yes };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(yes)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(yes), RunAsync);
         return command;
     }
 
@@ -33,7 +31,7 @@ internal static class NetworkLeaveCommand
         preview.Warnings.AddRange(getWarnings(preview));
         var lines = Describe(preview, session.IsWide || session.Json ? int.MaxValue : MaxListed).ToList();
         foreach (var line in lines) session.PrintHint(line);
-        if (yes || session.CanAsk && AddCommand.AskYesNo(session, "Leave it?")) return preview;
+        if (yes || session.CanAsk && session.Confirm("Leave it?")) return preview;
         throw new CliException(
             ExitCode.Failure, "not-confirmed", "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
         {
@@ -41,10 +39,10 @@ internal static class NetworkLeaveCommand
         };
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(bool yes, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var left = await ConfirmAsync(daemon, session, options.Yes, _ => []);
+        var left = await ConfirmAsync(daemon, session, yes, _ => []);
         session.BeginChange("weightswarm network");
         var reply = await daemon.Client.LeaveNetworkAsync(new LeaveNetworkRequest(), daemon.Streaming());
         return NetworkCommand.Print(session, reply, left);

@@ -6,14 +6,9 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>notify</c>: manages the recipients of problem notifications.</summary>
 internal static class NotifyCommand
 {
-    internal sealed record ListRecipientsOptions;
-
     /// <param name="Address">The address as typed.</param>
     /// <param name="Alive">Send heartbeats instead of problem notifications.</param>
-    internal sealed record AddRecipientOptions(string Address, bool Alive);
-
-    /// <param name="Address">Empty for all recipients.</param>
-    internal sealed record RecipientOptions(string Address);
+    private sealed record AddRecipientOptions(string Address, bool Alive);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -21,11 +16,11 @@ internal static class NotifyCommand
         {
             CreateAdd(commandLine), CreateTest(commandLine), CreateRemove(commandLine),
         };
-        commandLine.Bind(command, _ => new ListRecipientsOptions(), ShowAsync);
+        commandLine.Bind(command, ShowAsync);
         return command;
     }
 
-    public static async Task<ExitCode> ShowAsync(ListRecipientsOptions options, CliSession session)
+    private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
@@ -37,7 +32,7 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> AddAsync(AddRecipientOptions options, CliSession session)
+    private static async Task<ExitCode> AddAsync(AddRecipientOptions options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new AddReceiverRequest { Address = ResolveAddress(options.Address), ForLife = options.Alive };
@@ -46,18 +41,18 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> RemoveAsync(RecipientOptions options, CliSession session)
+    private static async Task<ExitCode> RemoveAsync(string address, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new RemoveReceiverRequest { Address = options.Address };
+        var request = new RemoveReceiverRequest { Address = address };
         NotificationReport.Print(session, await daemon.Client.RemoveReceiverAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> TestAsync(RecipientOptions options, CliSession session)
+    private static async Task<ExitCode> TestAsync(string address, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new TestReceiversRequest { Address = options.Address };
+        var request = new TestReceiversRequest { Address = address };
         var reply = await daemon.Client.TestReceiversAsync(request, daemon.Unary());
         if (reply.Receivers.Count == 0)
             throw new CliException(
@@ -91,7 +86,7 @@ internal static class NotifyCommand
         var address = CreateAddressArgument("Test only this recipient (its address or part of it)");
         address.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("test", "Send a test message and show the result") { address };
-        commandLine.Bind(command, parsed => new RecipientOptions(parsed.GetValue(address) ?? ""), TestAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(address) ?? "", TestAsync);
         return command;
     }
 
@@ -99,7 +94,7 @@ internal static class NotifyCommand
     {
         var address = CreateAddressArgument("Address of the recipient, or a unique part of it");
         var command = new Command("remove", "Remove a recipient") { address };
-        commandLine.Bind(command, parsed => new RecipientOptions(parsed.GetValue(address)!), RemoveAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(address)!, RemoveAsync);
         return command;
     }
 

@@ -92,18 +92,14 @@ internal static class OfferModelsCommand
         if (choices.IsEmpty || !network.CharterKnown) return reply;
         CatalogueSubmissionReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
         session.PrintMessage(CatalogueSubmissionReport.DescribeAudience(network));
-        session.Terminal.Error.Write(choices.Length == 1
-            ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
-        session.Terminal.Error.Flush();
-        var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
+        var answer = ModelsToSharePrompt.ReadSelection(session, "Offer", choices.Length);
         var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw new CliException(
             ExitCode.Usage, "usage",
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
             "again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
         if (restricted > 0
-            && !AddCommand.AskYesNo(
-                session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
+            && !session.Confirm($"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
             chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
         return await OfferAsync(
             daemon, session, new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } });

@@ -20,19 +20,16 @@ internal static class OpenDashboardCommand
         "XDG_CONFIG_DIRS", "XDG_DATA_HOME", "XDG_DATA_DIRS", "KDE_SESSION_VERSION",
     ];
 
-    internal sealed record Options(bool PrintOnly);
-
-    public static Command Create(CommandLine commandLine, HostMachine machine)
+    public static Command Create(CommandLine commandLine)
     {
         var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
         var command = new Command(
             "open", "Open the dashboard in a browser, signed in so you can make changes") { print };
-        commandLine.Bind(
-            command, parsed => new Options(parsed.GetValue(print)), (options, s) => RunAsync(options, s, machine));
+        commandLine.Bind(command, (parsed, session) => RunAsync(parsed.GetValue(print), session, commandLine.Machine));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
+    private static async Task<ExitCode> RunAsync(bool printOnly, CliSession session, HostMachine machine)
     {
         using var daemon = await session.ConnectAsync();
         var user = RemoteAccessReport.LocateUser(session);
@@ -46,7 +43,7 @@ internal static class OpenDashboardCommand
                 if (reply.RemoteAddress.Length > 0) json.WriteString("remote_address", reply.RemoteAddress);
             },
             text => text.Unwrapped(useRemote ? reply.RemoteAddress : reply.Address));
-        if (options.PrintOnly || session.Json) return ExitCode.Ok;
+        if (printOnly || session.Json) return ExitCode.Ok;
         if (useRemote) session.PrintHint("Open this link in your browser.");
         else if (user.InContainer)
             session.PrintHint("This link works only inside the container, unless it shares the host's network.");

@@ -6,9 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>pause</c>: suspends transfers and checks; stored data is kept.</summary>
 internal static class PauseCommand
 {
-    /// <param name="Seconds">0 pauses until <c>resume</c>.</param>
-    internal sealed record Options(ulong Seconds);
-
     public static Command Create(CommandLine commandLine)
     {
         var duration = new Argument<ulong>("DURATION")
@@ -21,14 +18,14 @@ internal static class PauseCommand
         {
             duration,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(duration)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(duration), RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(ulong seconds, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new PauseRequest { Seconds = options.Seconds };
+        var request = new PauseRequest { Seconds = seconds };
         PauseReport.Print(session, "pause", await daemon.Client.PauseAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }

@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>peers</c>: lists the known peers and bans.</summary>
 internal static class PeersCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("peers", "List the other nodes in the network");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.PeersAsync(new PeersRequest(), daemon.Unary());

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>pin [MODEL]</c> and <c>unpin MODEL</c>: choose the models that this node keeps whole.</summary>
 internal static class PinCommand
 {
-    internal sealed record Options(string Model, bool Pin);
+    private sealed record Options(string Model, bool Pin);
 
     public static Command CreatePin(CommandLine commandLine)
     {
@@ -47,7 +47,7 @@ internal static class PinCommand
     {
         if (reply.Model is { } model)
         {
-            text.Sentence(!pin ? $"Unpinned {model.Name}. Its parts stay here until the network no longer needs them."
+            text.Line(!pin ? $"Unpinned {model.Name}. Its parts stay here until the network no longer needs them."
                 : model.SlicesHeld == model.Slices ? $"Pinned {model.Name}. This node has all of it."
                 : $"Pinned {model.Name}. This node has {model.SlicesHeld} of {Plural.Format(model.Slices, "part")} " +
                     "and is fetching the rest; `weightswarm pin` shows the progress.");

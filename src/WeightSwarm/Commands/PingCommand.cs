@@ -13,7 +13,7 @@ internal static class PingCommand
     private const ulong DefaultSeconds = 5, MaxSeconds = 86_400;
 
     /// <param name="Seconds">The timeout; 0 for the default.</param>
-    internal sealed record Options(ulong Seconds);
+    private sealed record Options(ulong Seconds);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -31,7 +31,7 @@ internal static class PingCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         var seconds = options.Seconds == 0 ? DefaultSeconds : Math.Min(options.Seconds, MaxSeconds);
         try

@@ -9,7 +9,7 @@ internal static class PlanCommand
 {
     /// <param name="WhatIf">A scenario to simulate; empty for the current plan.</param>
     /// <param name="Seed">Random seed for the scenario.</param>
-    internal sealed record Options(string WhatIf, ulong Seed);
+    private sealed record Options(string WhatIf, ulong Seed);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -41,7 +41,7 @@ internal static class PlanCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         if (options.WhatIf.Length > 0)

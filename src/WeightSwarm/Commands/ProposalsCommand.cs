@@ -7,15 +7,13 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>proposals</c>: lists, accepts or refuses members' requests to add models to the catalogue.</summary>
 internal static class ProposalsCommand
 {
-    internal sealed record ListProposalsOptions;
-
     /// <param name="Model">Name, name@revision or info-hash.</param>
     /// <param name="Copies">0 for the proposed number.</param>
-    internal sealed record AcceptProposalOptions(string Model, uint Copies);
+    private sealed record AcceptProposalOptions(string Model, uint Copies);
 
     /// <param name="Model">Name, name@revision or info-hash.</param>
     /// <param name="Reason">Shown to the proposer.</param>
-    internal sealed record RefuseProposalOptions(string Model, string Reason);
+    private sealed record RefuseProposalOptions(string Model, string Reason);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -23,7 +21,7 @@ internal static class ProposalsCommand
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
-        commandLine.Bind(command, _ => new ListProposalsOptions(), ListAsync);
+        commandLine.Bind(command, ListAsync);
         return command;
     }
 
@@ -59,7 +57,7 @@ internal static class ProposalsCommand
         return command;
     }
 
-    private static async Task<ExitCode> ListAsync(ListProposalsOptions options, CliSession session)
+    private static async Task<ExitCode> ListAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         return Print(session, await daemon.Client.ProposalsAsync(new ProposalsRequest(), daemon.Unary()));

@@ -21,7 +21,7 @@ internal static class RestoreCommand
     /// <param name="Verify">Compare existing files without downloading.</param>
     /// <param name="Drill">Run a test restore and delete its files.</param>
     /// <param name="Disks">Donated disks to read instead of calling the daemon.</param>
-    internal sealed record Options(
+    private sealed record Options(
         string Model, string Folder, string[] Files, bool Verify, bool Drill, string[] Disks);
 
     public static Command Create(CommandLine commandLine)
@@ -40,7 +40,7 @@ internal static class RestoreCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         if (options.Disks.Length > 0) return await RunFromDisksAsync(options, session);
         using var daemon = await session.ConnectAsync();

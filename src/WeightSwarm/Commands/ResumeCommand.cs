@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>resume</c>: ends a pause.</summary>
 internal static class ResumeCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("resume", "Resume after a pause");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         PauseReport.Print(session, "resume", await daemon.Client.ResumeAsync(new ResumeRequest(), daemon.Unary()));

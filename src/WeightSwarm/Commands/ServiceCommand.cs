@@ -9,22 +9,16 @@ internal static class ServiceCommand
     /// <param name="Reads">Absolute paths that the daemon may read.</param>
     /// <param name="DryRun">Print the unit without changing anything.</param>
     /// <param name="NoStart">Neither enable nor start the service.</param>
-    internal sealed record InstallOptions(
+    private sealed record InstallOptions(
         IReadOnlyList<string> Folders, IReadOnlyList<string> Reads, bool DryRun, bool NoStart);
 
-    internal sealed record UninstallOptions;
-
-    internal sealed record StatusOptions;
-
-    public static Command Create(CommandLine commandLine, HostMachine machine) =>
+    public static Command Create(CommandLine commandLine) =>
         new("service", "Run the daemon as a system service")
         {
-            CreateInstall(commandLine, machine),
-            CreateUninstall(commandLine, machine),
-            CreateStatus(commandLine, machine),
+            CreateInstall(commandLine), CreateUninstall(commandLine), CreateStatus(commandLine),
         };
 
-    public static async Task<ExitCode> InstallAsync(InstallOptions options, CliSession session, HostMachine machine)
+    private static async Task<ExitCode> InstallAsync(InstallOptions options, CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -48,7 +42,7 @@ internal static class ServiceCommand
         return code;
     }
 
-    public static async Task<ExitCode> UninstallAsync(UninstallOptions options, CliSession session, HostMachine machine)
+    private static async Task<ExitCode> UninstallAsync(CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -58,13 +52,13 @@ internal static class ServiceCommand
         return code;
     }
 
-    public static Task<ExitCode> StatusAsync(StatusOptions options, CliSession session, HostMachine machine)
+    private static Task<ExitCode> StatusAsync(CliSession session, HostMachine machine)
     {
         RejectStateOption(session);
         return PrintStatusAsync(session, CreateInstaller(session, machine));
     }
 
-    private static Command CreateInstall(CommandLine commandLine, HostMachine machine)
+    private static Command CreateInstall(CommandLine commandLine)
     {
         var folders = new Option<string[]>("--folder")
         {
@@ -87,24 +81,22 @@ internal static class ServiceCommand
         commandLine.Bind(command, parsed => new InstallOptions(
             ToAbsolute(parsed.GetValue(folders)), ToAbsolute(parsed.GetValue(reads)), parsed.GetValue(dryRun),
             parsed.GetValue(noStart)),
-            (options, session) => InstallAsync(options, session, machine));
+            (options, session) => InstallAsync(options, session, commandLine.Machine));
         return command;
     }
 
-    private static Command CreateUninstall(CommandLine commandLine, HostMachine machine)
+    private static Command CreateUninstall(CommandLine commandLine)
     {
         var command = new Command(
             "uninstall", "Stop and remove the service, keeping its state and donated data (requires root)");
-        commandLine.Bind(command, _ => new UninstallOptions(),
-            (options, session) => UninstallAsync(options, session, machine));
+        commandLine.Bind(command, session => UninstallAsync(session, commandLine.Machine));
         return command;
     }
 
-    private static Command CreateStatus(CommandLine commandLine, HostMachine machine)
+    private static Command CreateStatus(CommandLine commandLine)
     {
         var command = new Command("status", "Show whether the service is installed, enabled and running");
-        commandLine.Bind(command, _ => new StatusOptions(),
-            (options, session) => StatusAsync(options, session, machine));
+        commandLine.Bind(command, session => StatusAsync(session, commandLine.Machine));
         return command;
     }
 

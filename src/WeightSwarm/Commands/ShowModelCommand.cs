@@ -17,7 +17,7 @@ internal static class ShowModelCommand
     /// <param name="Version1">Use the v1 torrent for the magnet link and .torrent.</param>
     /// <param name="Proof">Verify that the files match the model's commit, and print the result.</param>
     /// <param name="Objects">Absolute path to write the git objects to, or null.</param>
-    internal sealed record Options(
+    private sealed record Options(
         string Model, bool Magnet, string? Torrent, bool Version1, bool Proof, string? Objects);
 
     public static Command Create(CommandLine commandLine)
@@ -63,7 +63,7 @@ internal static class ShowModelCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new ShowRequest

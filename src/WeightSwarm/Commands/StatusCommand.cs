@@ -6,16 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>status</c>: shows the node's problems and current activity.</summary>
 internal static class StatusCommand
 {
-    internal sealed record Options;
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("status", "Show this node's status and current activity");
-        WatchMode.Bind(commandLine, command, _ => new Options(), RunAsync);
+        WatchMode.Bind(commandLine, command, (_, session) => RunAsync(session));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());

@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>unshare MODEL</c>: stops sharing a model from this node.</summary>
 internal static class UnshareCommand
 {
-    internal sealed record Options(string Model, bool Now, bool Yes);
+    private sealed record Options(string Model, bool Now, bool Yes);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -58,7 +58,7 @@ internal static class UnshareCommand
                 "copies. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
         StopSharingReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
-        return options.Yes || !session.CanAsk || AddCommand.AskYesNo(session, "Delete it?") ? preview.InfoHashV2
+        return options.Yes || !session.CanAsk || session.Confirm("Delete it?") ? preview.InfoHashV2
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 }

@@ -10,9 +10,6 @@ internal static class VerifyCommand
 {
     private const int MaxShown = 20;
 
-    /// <param name="Model">The model to verify; empty for all.</param>
-    internal sealed record Options(string Model);
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
@@ -22,25 +19,25 @@ internal static class VerifyCommand
         {
             model,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetValue(model) ?? "", RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string model, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         session.AfterInterrupt = "the daemon verifies all data periodically; 'weightswarm status' shows when";
         var result = await ProgressDisplay
-            .ShowAsync(session.Terminal, report => VerifyAsync(daemon, options, report));
+            .ShowAsync(session.Terminal, report => VerifyAsync(daemon, model, report));
         session.Print("verify", json => WriteJson(json, result), text => WriteText(text, result));
-        return result.Models.All(model => model.Bad.Count == 0 && model.SlicesDoubted == 0)
+        return result.Models.All(read => read.Bad.Count == 0 && read.SlicesDoubted == 0)
             ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
 
     private static async Task<VerifyResult> VerifyAsync(
-        DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
+        DaemonConnection daemon, string model, ProgressDisplay.ProgressCallback report)
     {
-        using var call = daemon.Client.Verify(new VerifyRequest { Model = options.Model }, daemon.Streaming());
+        using var call = daemon.Client.Verify(new VerifyRequest { Model = model }, daemon.Streaming());
         VerifyResult? result = null;
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {

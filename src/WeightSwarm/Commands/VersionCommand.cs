@@ -6,8 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>version</c>: prints the CLI's version. <c>status</c> shows the daemon's.</summary>
 internal static class VersionCommand
 {
-    internal sealed record Options;
-
     /// <summary>The version without the commit suffix.</summary>
     public static string ProgramVersion => Parts[0];
 
@@ -18,11 +16,11 @@ internal static class VersionCommand
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("version", "Print the version of this program");
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        commandLine.Bind(command, RunAsync);
         return command;
     }
 
-    public static Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static Task<ExitCode> RunAsync(CliSession session)
     {
         var parts = Parts;
         session.Print("version",

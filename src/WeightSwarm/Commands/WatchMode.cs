@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 
@@ -16,18 +15,16 @@ internal static class WatchMode
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Sets a read-only command's handler, and adds a --watch option that runs it repeatedly.</summary>
-    public static void Bind<TOptions>(
-        CommandLine commandLine, Command command, Func<ParseResult, TOptions> options,
-        Func<TOptions, CliSession, Task<ExitCode>> run)
+    public static void Bind(
+        CommandLine commandLine, Command command, Func<ParseResult, CliSession, Task<ExitCode>> run)
     {
         var watch = new Option<bool>("--watch", "-w")
         {
             Description = "Refresh every 2 seconds until Ctrl-C (terminal only)",
         };
         command.Add(watch);
-        commandLine.Bind(command, parsed => (Options: options(parsed), Watch: parsed.GetValue(watch)),
-            (chosen, session) => chosen.Watch
-                ? RunAsync(session, screen => run(chosen.Options, screen)) : run(chosen.Options, session));
+        commandLine.Bind(command, (parsed, session) =>
+            parsed.GetValue(watch) ? RunAsync(session, screen => run(parsed, screen)) : run(parsed, session));
     }
 
     /// <summary>Returns the exit code of the last refresh and leaves its output on the terminal.</summary>
@@ -54,10 +51,10 @@ internal static class WatchMode
                     problem = "";
                 }
                 catch (Exception e)
-                    when (!session.Cancellation.IsCancellationRequested && GetErrorMessage(e) is { } message)
+                    when (!session.Cancellation.IsCancellationRequested && DaemonErrorMapper.TryFrom(e) is { } error)
                 {
                     // Keep polling: the daemon may be restarting.
-                    problem = $"{DisplayFormatter.ToPrintable(message)}\nLast output:\n\n";
+                    problem = $"{DisplayFormatter.ToPrintable(error.Message)}\nLast output:\n\n";
                 }
             }
         }
@@ -79,9 +76,6 @@ internal static class WatchMode
         var code = await render(session.WithTerminal(session.Terminal with { Out = text }));
         return (code, text.ToString());
     }
-
-    private static string? GetErrorMessage(Exception e) =>
-        (e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null))?.Message;
 
     private static void Draw(Terminal terminal, string text)
     {

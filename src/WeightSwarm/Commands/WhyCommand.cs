@@ -6,20 +6,18 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>why MODEL</c>: shows where each model part is, which copies count, and the next action.</summary>
 internal static class WhyCommand
 {
-    internal sealed record Options(string Model);
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
         var command = new Command("why", "Show where a model's copies are and which count") { model };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string model, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.WhyAsync(new WhyRequest { Model = options.Model }, daemon.Unary());
+        var reply = await daemon.Client.WhyAsync(new WhyRequest { Model = model }, daemon.Unary());
         session.Print("why",
             json =>
             {

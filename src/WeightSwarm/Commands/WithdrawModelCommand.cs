@@ -6,23 +6,21 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>withdraw MODEL</c>: stops the replication of a model without deleting its copies.</summary>
 internal static class WithdrawModelCommand
 {
-    internal sealed record Options(string Model);
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
         var command = new Command(
             "withdraw",
             "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
+        commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(string model, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.WithdrawAsync(
-            new WithdrawRequest { Model = options.Model }, daemon.Unary());
+            new WithdrawRequest { Model = model }, daemon.Unary());
         session.Print("withdraw", json =>
         {
             json.WriteString("name", reply.Name);

@@ -11,10 +11,13 @@ internal static class DaemonErrorMapper
     public static CliException From(RpcException error)
     {
         var (exitCode, code) = FromStatus(error.StatusCode);
-        if (GetTrailer(error, "weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
+        if (error.Trailers.GetValue("weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
             exitCode = reported;
-        return new CliException(exitCode, GetTrailer(error, "weightswarm-code") ?? code, GetMessage(error));
+        return new CliException(exitCode, error.Trailers.GetValue("weightswarm-code") ?? code, GetMessage(error));
     }
+
+    /// <summary>Converts an RPC error and returns a <see cref="CliException"/> unchanged; otherwise null.</summary>
+    public static CliException? TryFrom(Exception e) => e is RpcException failed ? From(failed) : e as CliException;
 
     /// <summary>Creates the error for a command's stream that ended normally without a result.</summary>
     public static CliException NoResult(string command) => new(ExitCode.Failure, "no-result",
@@ -30,8 +33,6 @@ internal static class DaemonErrorMapper
         { Detail: { Length: > 0 } detail } => detail,
         _ => $"the daemon returned {error.StatusCode}",
     };
-
-    private static string? GetTrailer(RpcException error, string key) => error.Trailers.GetValue(key);
 
     private static bool TryParseExitCode(string number, out ExitCode exitCode)
     {

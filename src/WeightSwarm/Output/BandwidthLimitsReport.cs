@@ -74,7 +74,7 @@ internal static class BandwidthLimitsReport
         {
             text.Line($"This month: {TrafficFormatter.FormatMonth(month)}");
             if (month.CapBytes > 0 && month.Bytes >= month.CapBytes)
-                text.Sentence("The cap is reached, so transfers are paused until next month. To continue now, raise " +
+                text.Line("The cap is reached, so transfers are paused until next month. To continue now, raise " +
                     "it with `weightswarm limits set --monthly SIZE`.");
         }
         if (reply.Rules.Any(rule => rule.When.Count > 0))

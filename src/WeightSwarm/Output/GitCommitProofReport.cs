@@ -9,14 +9,11 @@ internal static class GitCommitProofReport
     /// Writes the JSON object "proof", which reports that a model's files match its Git commit; null if that is not
     /// proven.
     /// </summary>
-    public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof)
+    public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof) =>
+        json.WriteObject("proof", proof is { Problem.Length: 0 } ? proof : null, WriteFields);
+
+    private static void WriteFields(Utf8JsonWriter json, ProofInfo proof)
     {
-        if (proof is null || proof.Problem.Length > 0)
-        {
-            json.WriteNull("proof");
-            return;
-        }
-        json.WriteStartObject("proof");
         json.WriteString("commit", proof.Commit);
         json.WriteString("title", proof.Title);
         json.WriteString("author", proof.Author);
@@ -31,7 +28,6 @@ internal static class GitCommitProofReport
         json.WriteNumber("bytes_by_sha256", proof.BytesBySha256);
         json.WriteNumber("files_compared", proof.FilesCompared);
         json.WriteNumber("bytes_compared", proof.BytesCompared);
-        json.WriteEndObject();
     }
 
     /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>

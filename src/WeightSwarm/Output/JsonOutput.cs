@@ -11,7 +11,7 @@ internal static class JsonOutput
 
     /// <summary>Writes an object that starts with its schema, such as <c>weightswarm.ls/1</c>.</summary>
     public static void Write(TextWriter destination, string schema, Action<Utf8JsonWriter> fields) =>
-        WriteObject(destination, writer =>
+        WriteDocument(destination, writer =>
         {
             writer.WriteString("schema", $"weightswarm.{schema}/1");
             fields(writer);
@@ -19,7 +19,7 @@ internal static class JsonOutput
 
     public static void WriteError(
         TextWriter destination, string code, string message, IReadOnlyList<string> details) =>
-        WriteObject(destination, writer =>
+        WriteDocument(destination, writer =>
         {
             writer.WriteStartObject("error");
             writer.WriteString("code", code);
@@ -27,6 +27,20 @@ internal static class JsonOutput
             if (details.Count > 0) writer.WriteStrings("details", details);
             writer.WriteEndObject();
         });
+
+    /// <summary>Writes an object, or null if <paramref name="item"/> is null.</summary>
+    public static void WriteObject<T>(
+        this Utf8JsonWriter writer, string name, T? item, Action<Utf8JsonWriter, T> fields) where T : class
+    {
+        if (item is null)
+        {
+            writer.WriteNull(name);
+            return;
+        }
+        writer.WriteStartObject(name);
+        fields(writer, item);
+        writer.WriteEndObject();
+    }
 
     public static void WriteObjects<T>(
         this Utf8JsonWriter writer, string name, IEnumerable<T> items, Action<Utf8JsonWriter, T> fields)
@@ -63,7 +77,7 @@ internal static class JsonOutput
     public static void WriteTime(this Utf8JsonWriter writer, string name, ulong unixMs) =>
         writer.WriteString(name, unixMs == 0 ? null : DisplayFormatter.FormatIsoTime(unixMs));
 
-    private static void WriteObject(TextWriter destination, Action<Utf8JsonWriter> fields)
+    private static void WriteDocument(TextWriter destination, Action<Utf8JsonWriter> fields)
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, _options))

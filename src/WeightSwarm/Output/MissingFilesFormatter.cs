@@ -52,7 +52,7 @@ internal static class MissingFilesFormatter
     public static void WriteLine(TextOutput text, string name, string revision, MissingFiles? missing)
     {
         if (missing is null) return;
-        text.Sentence($"{name}@{DisplayFormatter.Abbreviate(revision)}: {IncompleteLabel}; " +
+        text.Line($"{name}@{DisplayFormatter.Abbreviate(revision)}: {IncompleteLabel}; " +
             $"{FormatFiles(missing.Count, missing.Paths)}");
     }
 }

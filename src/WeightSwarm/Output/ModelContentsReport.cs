@@ -23,7 +23,7 @@ internal static class ModelContentsReport
         text.Table(table);
         if (shown == files.Count) return;
         var bytes = files.Skip(shown).Aggregate(0UL, (sum, file) => sum + file.Bytes);
-        text.Sentence(
+        text.Line(
             $"And {Plural.Format(files.Count - shown, "more file")}, {ByteSize.FormatCompact(bytes)} in total; " +
             "--wide lists all.");
     }
@@ -47,7 +47,7 @@ internal static class ModelContentsReport
         text.Table(table);
         if (shown == holders.Count) return;
         var rest = holders.Skip(shown).ToList();
-        text.Sentence(
+        text.Line(
             $"And {Plural.Format(rest.Count, "more holder")} ({rest.Count(h => h.Counted)} counted, " +
             $"{rest.Count(h => h.Online)} online); --wide lists all.");
     }

@@ -40,20 +40,20 @@ internal sealed class ModelHealthTextReport
     {
         var now = _clock.GetUtcNow();
         if (_reply.CutOff)
-            text.Sentence(
+            text.Line(
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
         List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(_reply.Models) : _reply.Models];
         text.Line(Summarise());
         if (text.IsTerminal && models.Count > MaxRows && GetRisk(models[0]) != "safe")
-            text.Sentence(
+            text.Line(
                 $"By risk: {string.Join(", ", models.CountBy(GetRisk).Select(risk => $"{risk.Value} {risk.Key}"))}.");
-        if (_reply.ModelsUnlisted > 0) text.Sentence(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
+        if (_reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (models.Count > 0) WriteTable(text, models);
         var remarks = models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
-        WriteNotes(text, remarks, "remark", remark => text.Sentence($"{FormatNames([.. remark])}: {remark.Key}"));
+        WriteNotes(text, remarks, "remark", remark => text.Line($"{FormatNames([.. remark])}: {remark.Key}"));
         SpaceShortfallReport.WriteText(text, _reply.SpaceNeededBytes);
         WriteNetworkProblems(text);
         WriteNotes(
@@ -61,11 +61,11 @@ internal sealed class ModelHealthTextReport
             model => MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing));
         var tested = models.Where(model => model.LastDrill is not null);
         if (text.IsTerminal) tested = tested.OrderBy(m => m.LastDrill.Ok).ThenByDescending(m => m.LastDrill.AtMs);
-        WriteNotes(text, [.. tested], "test restore", model => text.Sentence(
+        WriteNotes(text, [.. tested], "test restore", model => text.Line(
             $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
             + TestRestoreReport.Format(model.LastDrill)));
         if (_reply.WatchedByOthers > 0)
-            text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
+            text.Line($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
     }
 
@@ -83,7 +83,7 @@ internal sealed class ModelHealthTextReport
         text.Line();
         text.Table(BuildTable(rows, text.IsWide, text.IsTerminal && models.TrueForAll(model => model.HasWhole)));
         if (shown < models.Count)
-            text.Sentence($"And {Plural.Format(models.Count - shown, "more model")} at equal or lower risk; " +
+            text.Line($"And {Plural.Format(models.Count - shown, "more model")} at equal or lower risk; " +
                 "`weightswarm health --wide` lists all.");
     }
 
@@ -92,7 +92,7 @@ internal sealed class ModelHealthTextReport
     {
         var shown = _reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;
         foreach (var note in notes.Take(shown)) write(note);
-        if (shown < notes.Count) text.Sentence($"And {Plural.Format(notes.Count - shown, $"more {noun}")}.");
+        if (shown < notes.Count) text.Line($"And {Plural.Format(notes.Count - shown, $"more {noun}")}.");
     }
 
     private void WriteNetworkProblems(TextOutput text)
@@ -100,12 +100,12 @@ internal sealed class ModelHealthTextReport
         // The remark on a model that cannot be restored has already named its holders.
         var holders = UnreachableHolderFormatter.ListWithoutPath(_reply.Models.Where(m => m.SlicesUnreachable == 0));
         if (holders.Count > 0)
-            text.Sentence($"This node cannot reach {UnreachableHolderFormatter.FormatHolders(holders)}: the ports " +
+            text.Line($"This node cannot reach {UnreachableHolderFormatter.FormatHolders(holders)}: the ports " +
                 "are closed on both sides, and no relay connects them.");
         foreach (var problem in _reply.Troubles)
         {
             text.Line();
-            text.Sentence($"{problem.Text}. {problem.Remedy}.");
+            text.Line($"{problem.Text}. {problem.Remedy}.");
         }
     }
 
@@ -118,9 +118,9 @@ internal sealed class ModelHealthTextReport
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(shown))
-            text.Sentence($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
+            text.Line($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
-            text.Sentence($"The download source changed for {Plural.Format(changed.Count - shown, "more model")}; " +
+            text.Line($"The download source changed for {Plural.Format(changed.Count - shown, "more model")}; " +
                 "see `weightswarm health --wide`");
     }
 
@@ -237,11 +237,11 @@ internal sealed class ModelHealthTextReport
     private void WriteBasis(TextOutput text)
     {
         text.Line();
-        text.Sentence(
+        text.Line(
             "A copy counts while its holder reports it and passes audits; by default, copies that share a subnet, " +
             "operator or site count as one. A model has as many copies as its least replicated part. A copy is " +
             "whole if one node holds all of it. CHECKED counts this node's own copies and recently audited ones. " +
             "The origin never counts as a copy, so these figures would hold if it vanished today.");
-        if (_reply.Lifetime is { } lifetime) text.Sentence(LossProbabilityFormatter.DescribeBasis(lifetime));
+        if (_reply.Lifetime is { } lifetime) text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
     }
 }

@@ -37,10 +37,5 @@ internal static class ModelJsonFields
         writer.WriteOptional("sha256", file.Sha256);
     }
 
-    public static void WriteObject(Utf8JsonWriter writer, ModelInfo model)
-    {
-        writer.WriteStartObject("model");
-        Write(writer, model);
-        writer.WriteEndObject();
-    }
+    public static void WriteObject(Utf8JsonWriter writer, ModelInfo model) => writer.WriteObject("model", model, Write);
 }

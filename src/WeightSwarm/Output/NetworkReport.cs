@@ -6,14 +6,11 @@ namespace WeightSwarm.Cli.Output;
 internal static class NetworkReport
 {
     /// <summary>Writes the <c>network</c> object, or null if the node has no network.</summary>
-    public static void WriteFields(Utf8JsonWriter writer, NetworkInfo? network)
+    public static void WriteFields(Utf8JsonWriter writer, NetworkInfo? network) =>
+        writer.WriteObject("network", network, WriteNetwork);
+
+    private static void WriteNetwork(Utf8JsonWriter writer, NetworkInfo network)
     {
-        if (network is null)
-        {
-            writer.WriteNull("network");
-            return;
-        }
-        writer.WriteStartObject("network");
         writer.WriteString("network_id", network.NetworkId);
         writer.WriteOptional("name", network.Name);
         writer.WriteNumber("copies", network.Copies);
@@ -25,7 +22,6 @@ internal static class NetworkReport
         writer.WriteBoolean("charter_known", network.CharterKnown);
         writer.WriteBoolean("private", network.Private);
         if (network.MakeRoom) writer.WriteBoolean("make_room", true);
-        writer.WriteEndObject();
     }
 
     /// <summary>Writes whether <c>network join</c> reached a member, and the addresses that it tried.</summary>

@@ -27,8 +27,8 @@ internal static class RemoteAccessReport
             json =>
             {
                 json.WriteString("local_url", local);
-                json.WriteString("listen", reply.Listen.Length > 0 ? reply.Listen : null);
-                json.WriteString("url", reply.Url.Length > 0 ? reply.Url : null);
+                json.WriteOptional("listen", reply.Listen);
+                json.WriteOptional("url", reply.Url);
                 json.WriteBoolean("has_password", reply.HasPassword);
                 json.WriteBoolean("has_token", reply.HasToken);
                 json.WriteNumber("sessions", reply.Sessions);

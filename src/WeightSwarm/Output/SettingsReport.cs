@@ -98,24 +98,17 @@ internal static class SettingsReport
             item.WriteOptional("value", setting.Value);
             item.WriteString("source", setting.Source);
             item.WriteString("place", setting.Place);
-            WriteSourcedValue(item, "after_restart", setting.Restart);
-            WriteSourcedValue(item, "overruled", setting.Overruled);
+            item.WriteObject("after_restart", setting.Restart, WriteSourcedValue);
+            item.WriteObject("overruled", setting.Overruled, WriteSourcedValue);
             item.WriteOptional("problem", setting.Problem);
         });
         WriteFaults(json, "errors", reply.Faults);
     }
 
-    private static void WriteSourcedValue(Utf8JsonWriter json, string name, SettingWritten? written)
+    private static void WriteSourcedValue(Utf8JsonWriter json, SettingWritten written)
     {
-        if (written is null)
-        {
-            json.WriteNull(name);
-            return;
-        }
-        json.WriteStartObject(name);
         json.WriteOptional("value", written.Value);
         json.WriteString("place", written.Place);
-        json.WriteEndObject();
     }
 
     private static void WriteFaults(Utf8JsonWriter json, string name, IEnumerable<SettingFaultInfo> faults) =>

@@ -17,8 +17,8 @@ internal static class StatusJsonFields
         json.WriteNumber("torrent", reply.Ports?.Torrent ?? 0);
         json.WriteNumber("http", reply.Ports?.Http ?? 0);
         json.WriteEndObject();
-        WriteEndpoints(json, reply.Endpoints);
-        WriteReach(json, reply.Reach);
+        json.WriteObjects("endpoints", reply.Endpoints, WriteEndpoint);
+        json.WriteObject("reach", reply.Reach, WriteReach);
         NetworkReport.WriteFields(json, reply.Network);
         DonatedFolderReport.WriteFields(json, reply.Donations);
         json.WriteNumber("nodes_known", reply.NodesKnown);
@@ -84,35 +84,20 @@ internal static class StatusJsonFields
         json.WriteEndObject();
     }
 
-    private static void WriteEndpoints(Utf8JsonWriter json, IEnumerable<EndpointInfo> endpoints)
+    private static void WriteEndpoint(Utf8JsonWriter json, EndpointInfo endpoint)
     {
-        json.WriteStartArray("endpoints");
-        foreach (var endpoint in endpoints)
-        {
-            json.WriteStartObject();
-            json.WriteString("ip", endpoint.Ip);
-            json.WriteNumber("gossip_port", endpoint.GossipPort);
-            json.WriteNumber("torrent_port", endpoint.TorrentPort);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
+        json.WriteString("ip", endpoint.Ip);
+        json.WriteNumber("gossip_port", endpoint.GossipPort);
+        json.WriteNumber("torrent_port", endpoint.TorrentPort);
     }
 
-    private static void WriteReach(Utf8JsonWriter json, ReachInfo? reach)
+    private static void WriteReach(Utf8JsonWriter json, ReachInfo reach)
     {
-        json.WritePropertyName("reach");
-        if (reach is null)
-        {
-            json.WriteNullValue();
-            return;
-        }
-        json.WriteStartObject();
         json.WriteNumber("dht_nodes", reach.DhtNodes);
         json.WriteNumber("dht_found", reach.DhtFound);
         json.WriteNumber("outside_port", reach.OutsidePort);
         json.WriteNumber("outside_torrent_port", reach.OutsideTorrentPort);
         json.WriteNumber("torrents_announced", reach.Announced);
         json.WriteNumber("announce_seconds", reach.AnnounceS);
-        json.WriteEndObject();
     }
 }

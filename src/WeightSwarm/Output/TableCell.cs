@@ -15,8 +15,7 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
         MissingFilesFormatter.AppendLabel(risk, missing), risk switch
         {
             "safe" when missing is null => new Style(Color.Green),
-            "safe" => new Style(Color.Yellow),
-            "thin" => new Style(Color.Yellow),
+            "safe" or "thin" => new Style(Color.Yellow),
             _ => new Style(Color.Red),
         });
 }

@@ -82,8 +82,6 @@ internal sealed class TextOutput
             else Fact("Note", note);
     }
 
-    public void Sentence(string text) => Line(text);
-
     /// <summary>Writes a prefix followed by text with a hanging indent.</summary>
     public void Hanging(string start, string text) =>
         WriteWrapped(start, Commands?.Complete(text) ?? text, new string(' ', TextWrapper.GetWidth(start)));

@@ -20,15 +20,8 @@ internal static class UpstreamStatusFormatter
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 
-    /// <summary>Writes the model's status at its download origin as the field "origin"; null if unknown.</summary>
-    public static void Write(Utf8JsonWriter json, OriginInfo? origin)
+    public static void Write(Utf8JsonWriter json, OriginInfo origin)
     {
-        if (origin is null)
-        {
-            json.WriteNull("origin");
-            return;
-        }
-        json.WriteStartObject("origin");
         json.WriteString("state", origin.State);
         json.WriteString("host", origin.Host);
         json.WriteOptional("detail", origin.Detail);
@@ -36,6 +29,5 @@ internal static class UpstreamStatusFormatter
         json.WriteTime("looked_at", origin.LookedMs);
         json.WriteNumber("seen_by", origin.SeenBy);
         json.WriteNumber("extra_copies", origin.ExtraCopies);
-        json.WriteEndObject();
     }
 }

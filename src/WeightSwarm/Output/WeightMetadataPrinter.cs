@@ -9,14 +9,11 @@ internal static class WeightMetadataPrinter
     /// Writes the weight metadata as the JSON field "facts", which is null if the files were not inspected. If unknown,
     /// "parameters" and a data type's "bytes" are 0, and "architecture" is null.
     /// </summary>
-    public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts)
+    public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts) =>
+        writer.WriteObject("facts", facts, WriteFields);
+
+    private static void WriteFields(Utf8JsonWriter writer, ModelFactsInfo facts)
     {
-        if (facts is null)
-        {
-            writer.WriteNull("facts");
-            return;
-        }
-        writer.WriteStartObject("facts");
         writer.WriteNumber("parameters", facts.Parameters);
         writer.WriteObjects("dtypes", facts.Dtypes, (item, dtype) =>
         {
@@ -33,7 +30,6 @@ internal static class WeightMetadataPrinter
         writer.WriteStrings("hazards", facts.Hazards);
         writer.WriteNumber("broken_files", facts.BrokenFiles);
         writer.WriteStrings("made_from", facts.MadeFrom);
-        writer.WriteEndObject();
     }
 
     /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>

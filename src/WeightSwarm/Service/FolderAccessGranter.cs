@@ -45,8 +45,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             return await work(path);
         }
-        catch (Exception e) when (ToError(e) is { Code: "not-writable" } error && CanOpen && path.Length > 0
-            && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "not-writable" } error && CanOpen
+            && path.Length > 0 && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
         {
             if (!CanOffer) throw AddHint(error);
             var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
@@ -66,7 +66,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             return await work();
         }
-        catch (Exception e) when (ToError(e) is { Code: "unreadable" } error && CanOpen
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "unreadable" } error && CanOpen
             && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
             if (!CanOffer) throw AddHint(error);
@@ -96,9 +96,6 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         await GrantAsync([], folders);
         return true;
     }
-
-    private static CliException? ToError(Exception e) =>
-        e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null);
 
     private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)
     {

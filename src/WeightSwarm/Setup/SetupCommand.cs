@@ -13,7 +13,7 @@ internal static class SetupCommand
 {
     private static readonly TimeSpan _startupPoll = TimeSpan.FromMilliseconds(500);
 
-    public static Command Create(CommandLine commandLine, HostMachine machine)
+    public static Command Create(CommandLine commandLine)
     {
         var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
         var at = new Option<string[]>("--at")
@@ -55,7 +55,7 @@ internal static class SetupCommand
             User = parsed.GetValue(user),
             SingleCopy = parsed.GetValue(singleCopy) is { } answer ? answer == "yes" : null,
             Yes = parsed.GetValue(yes),
-        }, (options, session) => RunAsync(options, session, machine));
+        }, (options, session) => RunAsync(options, session, commandLine.Machine));
         return command;
     }
 

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 
 namespace WeightSwarm.Cli.Setup;
@@ -59,8 +58,7 @@ internal sealed class SetupPrompt(CliSession session, bool yes)
     }
 
     private string? GetRejection(Exception e) =>
-        (e is RpcException failed ? DaemonErrorMapper.From(failed) : e as CliException) is
-        { ExitCode: not (ExitCode.Interrupted or ExitCode.DaemonUnreachable) } error
+        DaemonErrorMapper.TryFrom(e) is { ExitCode: not (ExitCode.Interrupted or ExitCode.DaemonUnreachable) } error
         && !session.Cancellation.IsCancellationRequested ? error.Message : null;
 
     private async Task<string> ReadAsync(string prompt)

@@ -16,8 +16,8 @@ internal static class BashCompletion
                 case "$cmd ${COMP_WORDS[at]}" in
 
             """);
-        AppendCase(script, program.All.Skip(1).Select(usage => usage.CommandPath), "cmd+=\" ${COMP_WORDS[at]}\"", 6);
-        AppendCase(script, GetValueOptions(program).Select(at => at.Key), "value=yes", 6);
+        AppendCase(script, program.All.Skip(1).Select(usage => usage.CommandPath), "cmd+=\" ${COMP_WORDS[at]}\"");
+        AppendCase(script, GetValueOptions(program).Select(at => at.Key), "value=yes");
         script.Append("""
                 esac
               done
@@ -26,9 +26,9 @@ internal static class BashCompletion
 
             """);
         foreach (var (key, value) in GetValueOptions(program).Where(at => at.Value.Choices.Count > 0))
-            AppendCase(script, [key], $"words='{string.Join(' ', value.Choices)}'", 6);
+            AppendCase(script, [key], $"words='{string.Join(' ', value.Choices)}'");
         AppendCase(script, GetValueOptions(program).Where(at => at.Value.IsPath).Select(at => at.Key),
-            "compopt -o default", 6);
+            "compopt -o default");
         script.Append("""
                 esac
               else
@@ -75,13 +75,13 @@ internal static class BashCompletion
         from name in option.Names
         select ($"{(option.IsGlobal ? "*" : "")}{usage.CommandPath} {name}", option.Value);
 
-    private static void AppendCase(StringBuilder script, IEnumerable<string> keys, string command, int indent)
+    private static void AppendCase(StringBuilder script, IEnumerable<string> keys, string command)
     {
         foreach (var chunk in keys.Chunk(4))
         {
             var patterns = chunk.Select(key => key[0] == '*' ? $"*{ShellCompletionHelpers.Quote(key[1..])}"
                 : ShellCompletionHelpers.Quote(key));
-            script.Append(' ', indent).Append($"{string.Join(" | ", patterns)}) {command} ;;\n");
+            script.Append($"      {string.Join(" | ", patterns)}) {command} ;;\n");
         }
     }
 }

@@ -6,13 +6,11 @@ namespace WeightSwarm.Tests.Cli;
 public sealed class CliCommandFactoryTests
 {
     private readonly CommandLine _commandLine;
-    private readonly CliCommandFactory _factory;
 
     public CliCommandFactoryTests()
     {
         using var recording = new RecordingTerminal(isTerminal: false, answers: null);
         _commandLine = new CommandLine(recording.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0));
-        _factory = new CliCommandFactory(_commandLine, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0));
     }
 
     [Fact]
@@ -20,11 +18,13 @@ public sealed class CliCommandFactoryTests
     {
         foreach (var command in _commandLine.Root.Subcommands)
             foreach (var word in command.Aliases.Prepend(command.Name))
-                Assert.Equal(command.Name, Assert.Single(_factory.CreateNamed(["--state", "x", word])).Name);
+                Assert.Equal(command.Name, Assert.Single(CreateNames("--state", "x", word)));
     }
 
     [Fact]
-    public void SeveralCommandNames_CreateEachCommandOnce() => Assert.Equal(
-        ["restore", "ls"],
-        _factory.CreateNamed(["restore", "get", "--json", "list", "ls"]).Select(command => command.Name));
+    public void SeveralCommandNames_CreateEachCommandOnce() =>
+        Assert.Equal(["restore", "ls"], CreateNames("restore", "get", "--json", "list", "ls"));
+
+    private IEnumerable<string> CreateNames(params string[] args) =>
+        CliCommandFactory.CreateNamed(_commandLine, args).Select(command => command.Name);
 }
