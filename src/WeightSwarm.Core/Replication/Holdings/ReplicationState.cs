@@ -18,14 +18,8 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, HeldModelSlices> _held = [];
-    private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveSliceFetch> _fetching = [];
-    private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
+    private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
     private readonly ReplicationPlanner _planner = new();
-    private readonly FetchThroughputMeter _throughput = new();
-    private readonly OwnClaimRateLimiter _claimRate = new();
-    // Models of which a planned fetch has finished since the last planner pass.
-    private readonly SortedSet<Hash256> _advanced = [];
-    private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
     // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _idleUntilMs = long.MinValue;
@@ -48,14 +42,6 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
         /// <summary>Id of the last published record that lists this node's slices of the model.</summary>
         public Hash256 PublishedId { get; set; }
-    }
-
-    private sealed record ActiveSliceFetch(
-        ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
-    {
-        public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
-
-        public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
     public ReplicationPlan Plan { get; private set; } = ReplicationPlan.Empty;
@@ -89,7 +75,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
 
     /// <summary>Bytes free for another slice: the most on any one volume, plus <see cref="SpareCacheBytes"/>.</summary>
-    public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - GetUnreservedBytes());
+    public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - _fetches.GetUnreservedBytes(Space));
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -98,15 +84,14 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public ImmutableSortedDictionary<Hash256, SliceSet> HeldSlices { get; private set; } =
         ImmutableSortedDictionary<Hash256, SliceSet>.Empty;
 
-    public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
-        .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
+    public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetches.Slices;
 
     /// <summary>Models that are stored, trashed, pinned, downloading or possibly left from before a restart.</summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
-        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model)).Concat(Pinned).Concat(Cache.Stored.Keys);
+        .Concat(_fetches.Models).Concat(Pinned).Concat(Cache.Stored.Keys);
 
-    public bool IsFetching(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));
+    public bool IsFetching(Hash256 model, int slice) => _fetches.Contains(model, slice);
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
@@ -139,7 +124,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.IsAwaitingRecovery = false;
         SetSlices(model, held, SliceSet.Create(held.Slices.Slices.Concat(slices.Slices)));
         // End the fetch whatever the source: the owner may have added a slice that was being fetched.
-        foreach (var slice in slices.Slices) _fetching.Remove((model, slice));
+        foreach (var slice in slices.Slices) _fetches.Remove(model, slice);
         held.Trash = SliceSet.Create(held.Trash.Slices.Except(slices.Slices));
         held.Dirty = true;
     }
@@ -215,13 +200,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     public void OnSliceVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
-        if (_fetching.TryGetValue((model, slice), out var fetch))
-        {
-            AdvanceMeter(timings, now);
-            _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
-            _advanced.Add(model);
-            HasNewCapacity |= _claimRate.AllowsBatch(timings, now);
-        }
+        HasNewCapacity |= _fetches.OnVerified(model, slice, timings, now);
         // The next pass promotes the slice if the network needs it.
         HasNewCapacity |= Cache.IsMarked(model, slice);
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
@@ -254,25 +233,18 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void OnProgress(CoreInput.SliceFetchProgressed progress, TimingProfile timings, Instant now)
     {
         _idleUntilMs = long.MinValue;
-        if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
-        var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
-        _fetching[(progress.Model, progress.Slice)] = updated;
-        AdvanceMeter(timings, now);
-        _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
+        _fetches.OnProgress(progress, timings, now);
     }
 
     /// <summary>Ends a failed fetch. The retry waits for a regular planner pass, to avoid a tight loop.</summary>
-    public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now)
-    {
-        AdvanceMeter(timings, now);
-        if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
-    }
+    public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now) =>
+        _fetches.OnFailed(model, slice, timings, now);
 
     /// <summary>Schedules the retraction of a fetch that was announced before the last restart.</summary>
-    public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
+    public void WithdrawStaleClaim(Hash256 model, int slice) => _fetches.AddStaleClaim(model, slice);
 
     /// <summary>Time (monotonic) of the next regular planner pass.</summary>
-    public long PlanDueMs => _nextPassMs;
+    public long PlanDueMs { get; private set; } = long.MinValue;
 
     /// <summary>
     /// Returns the monotonic time at which this node must next publish its stored slices or its download progress.
@@ -280,17 +252,14 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, bool isRecovering, Instant now)
     {
-        if (_staleClaims.Count > 0) return now.MonotonicMs;
+        if (_fetches.HasStaleClaims) return now.MonotonicMs;
         if (now.MonotonicMs < _idleUntilMs) return _idleUntilMs;
         var (due, waits) = (long.MaxValue, false);
         foreach (var held in _held.Values)
             if (isRecovering && held.IsAwaitingRecovery) waits = true;
             else if (held.Dirty && held.PublishedMs == long.MinValue) return now.MonotonicMs;
             else if (held.Dirty) due = Math.Min(due, held.PublishedMs + timings.HoldingGapMs);
-        foreach (var fetch in _fetching.Values)
-            if (fetch.Percent > fetch.PublishedPercent)
-                due = Math.Min(due, fetch.PublishedMs + (fetch.Percent - fetch.PublishedPercent >= 10
-                    ? timings.HoldingGapMs : timings.U0.ClaimTtlMs / 2));
+        due = Math.Min(due, _fetches.GetProgressDueMs(timings));
         if (!waits) _idleUntilMs = due;
         return due;
     }
@@ -299,20 +268,18 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
         var timings = view.Policy.Timings;
-        AdvanceMeter(timings, now);
-        var throughput = _claimRate.AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
-        Plan = _planner.Plan(view, GetSituation(quiet, GetUnreservedBytes()) with { Throughput = throughput }, now);
-        (_nextPassMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
+        Plan = _planner.Plan(view, CreatePlannerInput(quiet, _fetches.MeasureThroughput(timings, now)), now);
+        _fetches.Epoch = Plan.Epoch;
+        (PlanDueMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
         {
             if (step.Action == ReplicationPlanAction.Take) Start(step, timings, now);
-            else if (step.Action == ReplicationPlanAction.Cancel) Cancel(step, timings, now);
+            else if (step.Action == ReplicationPlanAction.Cancel) _fetches.Cancel(step, timings, now);
         }
         // The gap between holdings batches slices. After a model's last fetch there is nothing left to wait for.
-        foreach (var model in _advanced.Except(_fetching.Keys.Select(key => key.Model)))
+        foreach (var model in _fetches.TakeFinishedModels())
             if (_held.TryGetValue(model, out var held) && held.Dirty)
                 PublishHolding(model, held, timings, now);
-        _advanced.Clear();
     }
 
     /// <summary>
@@ -321,17 +288,12 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// </summary>
     public void Update(TimingProfile timings, bool isRecovering, Instant now)
     {
-        foreach (var (model, slice) in _staleClaims)
-            if (!_fetching.ContainsKey((model, slice)))
-                WithdrawClaim(model, slice, timings);
-        _staleClaims.Clear();
+        _fetches.WithdrawStaleClaims(timings);
         if (now.MonotonicMs < _idleUntilMs) return;
         foreach (var (model, held) in _held)
             if (!(isRecovering && held.IsAwaitingRecovery) && IsDue(held, timings, now))
                 PublishHolding(model, held, timings, now);
-        foreach (var (key, fetch) in _fetching.ToList())
-            if (IsWorthPublishing(fetch, timings, now))
-                _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
+        _fetches.PublishProgress(timings, now);
     }
 
     /// <summary>
@@ -382,89 +344,39 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         return current;
     }
 
-    private void AdvanceMeter(TimingProfile timings, Instant now) =>
-        _throughput.Advance(_fetching.Count > 0, timings, now);
-
     private static bool IsDue(HeldModelSlices held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
-    /// <summary>
-    /// Whether to publish a download's progress again. It is published after every 10 %. Smaller progress is published
-    /// once the last announcement is halfway to its earliest possible expiry.
-    /// </summary>
-    private static bool IsWorthPublishing(ActiveSliceFetch fetch, TimingProfile timings, Instant now)
+    private LocalPlannerInput CreatePlannerInput(bool quiet, FetchThroughput throughput)
     {
-        var (grown, age) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
-        return grown >= 10 && age >= timings.HoldingGapMs || grown > 0 && age >= timings.U0.ClaimTtlMs / 2;
+        var unreserved = _fetches.GetUnreservedBytes(Space);
+        return new LocalPlannerInput
+        {
+            FreeBytes = FreeBytes,
+            FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
+                .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
+            Fetching = FetchingSlices,
+            Held = HeldSlices,
+            Health = Health,
+            InStartupQuiet = quiet,
+            CircuitBreakerOpen = CircuitBreakerOpen,
+            IsCloned = IsCloned,
+            Draining = Draining,
+            IsPaused = Space.IsPaused,
+            Declines = Declines,
+            Pinned = Pinned,
+            RoomMadeFor = RoomMadeFor,
+            Origins = Origins,
+            Throughput = throughput,
+        };
     }
-
-    /// <summary>
-    /// Returns the size of the fetches for which no disk space is reserved yet. Without it, successive planner passes
-    /// would allocate the same space again, and other nodes would wait for fetches that cannot complete.
-    /// </summary>
-    private long GetUnreservedBytes() => Space.Reserved is not { } reserved ? 0 : _fetching
-        .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
-        .Sum(f => f.Value.Step.Bytes);
-
-    private LocalPlannerInput GetSituation(bool quiet, long unreserved) => new()
-    {
-        FreeBytes = FreeBytes,
-        FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
-            .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
-        DonatedBytes = Space.DonatedBytes,
-        Fetching = FetchingSlices,
-        Held = HeldSlices,
-        Health = Health,
-        InStartupQuiet = quiet,
-        CircuitBreakerOpen = CircuitBreakerOpen,
-        IsCloned = IsCloned,
-        Draining = Draining,
-        IsPaused = Space.IsPaused,
-        Declines = Declines,
-        Pinned = Pinned,
-        RoomMadeFor = RoomMadeFor,
-        Origins = Origins,
-    };
 
     private void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         var isCached = Cache.GetStored(step.Model).Contains(step.Slice);
         Promote(step.Model, [step.Slice]);
-        if (isCached || IsFetching(step.Model, step.Slice)) return;
-        var fetch = new ActiveSliceFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
-        _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
-        outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
+        if (!isCached) _fetches.Start(step, timings, now);
     }
-
-    private void Cancel(ReplicationPlanStep step, TimingProfile timings, Instant now)
-    {
-        if (!_fetching.Remove((step.Model, step.Slice), out var fetch)) return;
-        PublishClaim(fetch, cancelled: true, timings, now);
-        outbox.Add(new CoreOutput.StopFetchRequest(step.Model, step.Slice));
-    }
-
-    private ActiveSliceFetch PublishClaim(ActiveSliceFetch fetch, bool cancelled, TimingProfile timings, Instant now)
-    {
-        var body = new V1.Claim
-        {
-            Epoch = Plan.Epoch,
-            Score = fetch.Step.Score,
-            ProgressPercent = (uint)fetch.Percent,
-            Cancelled = cancelled,
-            ClaimedMs = (ulong)fetch.ClaimedUnixMs,
-            Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? SliceProgressMap.Empty : fetch.Parts).ToArray()),
-        };
-        var ttl = Math.Max(timings.GetAcquireDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
-        publisher.Publish(
-            RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
-            Math.Min(ttl, timings.LeaseTtlMs));
-        _claimRate.OnPublished(timings, now);
-        return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
-    }
-
-    private void WithdrawClaim(Hash256 model, int slice, TimingProfile timings) => publisher.Publish(
-        RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(model, slice), new V1.Claim { Cancelled = true },
-        Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
 
     private void PublishHolding(Hash256 model, HeldModelSlices held, TimingProfile timings, Instant now)
     {

@@ -18,7 +18,6 @@ internal sealed record LocalPlannerInput
     /// </summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
-    public required long DonatedBytes { get; init; }
     /// <summary>Model slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
     /// <summary>Model slices that this node stores or has files of, by model id. They are never refetched.</summary>
@@ -60,6 +59,9 @@ internal sealed record LocalPlannerInput
         : InStartupQuiet ? "just started: still discovering peers"
         : Health >= LocalNodeHealthScore.DegradedScore
             ? "this machine is busy or its network is slow: copying is paused" : null;
+
+    /// <summary>Whether this node trusts its view enough to start, cancel or challenge fetches.</summary>
+    public bool TrustsView => HoldReason is null;
 
     /// <summary>
     /// Returns the slices of a model to fetch without delay. If the owner has pinned the model to this node, that is

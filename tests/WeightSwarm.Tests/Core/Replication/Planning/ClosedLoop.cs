@@ -111,7 +111,6 @@ internal sealed class ClosedLoop
         var own = new LocalPlannerInput
         {
             FreeBytes = member.FreeBytes,
-            DonatedBytes = member.FreeBytes,
             Fetching = ToModelMap(SliceSet.Create(member.Fetching.Keys)),
             Held = ToModelMap(SliceSet.Create(member.Held)),
         };

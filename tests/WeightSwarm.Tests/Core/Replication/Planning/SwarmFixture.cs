@@ -5,6 +5,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
@@ -178,11 +179,17 @@ internal sealed class SwarmFixture
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],
     };
 
+    /// <summary>Counts the replicas of a slice of the view's first model.</summary>
+    public static SliceReplicaCount CountReplicas(SwarmView view, int slice) =>
+        new SliceReplicaCounter(view, Now).Count(view.Models[0], slice);
+
+    public static SliceReplicaCount ExplainReplicas(SwarmView view, int slice) =>
+        new SliceReplicaCounter(view, Now).Explain(view.Models[0], slice);
+
     public static LocalPlannerInput CreateSituation(
         long freeBytes = 100 * Gigabyte, SliceSet? fetching = null, SliceSet? held = null) => new()
         {
             FreeBytes = freeBytes,
-            DonatedBytes = 200 * Gigabyte,
             Fetching = ForFirstModel(fetching),
             Held = ForFirstModel(held),
         };

@@ -94,7 +94,6 @@ public sealed class FetchAnnouncementBudgetTests
     private static LocalPlannerInput CreateSituation(int freeGiB, bool breakerOpen) => new()
     {
         FreeBytes = freeGiB * GiB,
-        DonatedBytes = freeGiB * GiB,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         CircuitBreakerOpen = breakerOpen,

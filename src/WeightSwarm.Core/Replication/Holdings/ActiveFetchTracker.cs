@@ -1,0 +1,175 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>
+/// Tracks the slice fetches that the planner has started, publishes their fetch claims and measures their throughput.
+/// </summary>
+internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPublisher publisher)
+{
+    private const int ProgressStepPercent = 10;
+
+    private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveFetch> _fetching = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
+    private readonly FetchThroughputMeter _throughput = new();
+    private readonly OwnClaimRateLimiter _claimRate = new();
+    // Models of which a fetch has finished since the last planner pass.
+    private readonly SortedSet<Hash256> _advanced = [];
+
+    private sealed record ActiveFetch(
+        ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
+    {
+        public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
+
+        public long DoneBytes => Step.Bytes * Percent / 100;
+    }
+
+    /// <summary>The epoch of the latest plan, which every fetch claim carries.</summary>
+    public ulong Epoch { get; set; }
+
+    public ImmutableSortedDictionary<Hash256, SliceSet> Slices => _fetching.Keys
+        .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
+
+    /// <summary>The models with a running fetch or a stale fetch claim. May contain duplicates.</summary>
+    public IEnumerable<Hash256> Models => _fetching.Keys.Concat(_staleClaims).Select(f => f.Model);
+
+    public bool HasStaleClaims => _staleClaims.Count > 0;
+
+    public bool Contains(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));
+
+    public void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
+    {
+        if (Contains(step.Model, step.Slice)) return;
+        var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
+        _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
+        outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
+    }
+
+    public void Cancel(ReplicationPlanStep step, TimingProfile timings, Instant now)
+    {
+        if (!_fetching.Remove((step.Model, step.Slice), out var fetch)) return;
+        PublishClaim(fetch, cancelled: true, timings, now);
+        outbox.Add(new CoreOutput.StopFetchRequest(step.Model, step.Slice));
+    }
+
+    /// <summary>Forgets the fetch of a slice that is now stored. Its fetch claim is left to expire.</summary>
+    public void Remove(Hash256 model, int slice) => _fetching.Remove((model, slice));
+
+    public void OnProgress(CoreInput.SliceFetchProgressed progress, TimingProfile timings, Instant now)
+    {
+        if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
+        var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
+        _fetching[(progress.Model, progress.Slice)] = updated;
+        AdvanceMeter(timings, now);
+        _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
+    }
+
+    /// <summary>
+    /// Records that a slice is complete; call it before <see cref="Remove"/>. Returns true if the planner started the
+    /// fetch and the rate limit on fetch claims lets it start more now.
+    /// </summary>
+    public bool OnVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
+    {
+        if (!_fetching.TryGetValue((model, slice), out var fetch)) return false;
+        AdvanceMeter(timings, now);
+        _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
+        _advanced.Add(model);
+        return _claimRate.AllowsBatch(timings, now);
+    }
+
+    public void OnFailed(Hash256 model, int slice, TimingProfile timings, Instant now)
+    {
+        AdvanceMeter(timings, now);
+        if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
+    }
+
+    /// <summary>Returns the models of which a fetch has finished since the last call and none is running.</summary>
+    public List<Hash256> TakeFinishedModels()
+    {
+        List<Hash256> finished = [.. _advanced.Except(_fetching.Keys.Select(key => key.Model))];
+        _advanced.Clear();
+        return finished;
+    }
+
+    /// <summary>Returns the throughput to plan with; zero while fetch claims are near their rate limit.</summary>
+    public FetchThroughput MeasureThroughput(TimingProfile timings, Instant now)
+    {
+        AdvanceMeter(timings, now);
+        return _claimRate.AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
+    }
+
+    /// <summary>
+    /// Returns the total size of the running fetches that have no disk space reserved yet. The planner must subtract
+    /// it, or it would allocate the same space twice and other nodes would wait for fetches that cannot complete.
+    /// </summary>
+    public long GetUnreservedBytes(CoreInput.CapacityChanged space) => space.Reserved is not { } reserved ? 0
+        : _fetching.Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
+            .Sum(f => f.Value.Step.Bytes);
+
+    /// <summary>Records a fetch claim from before the last restart, for <see cref="WithdrawStaleClaims"/>.</summary>
+    public void AddStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
+
+    public void WithdrawStaleClaims(TimingProfile timings)
+    {
+        foreach (var (model, slice) in _staleClaims)
+            if (!Contains(model, slice))
+                publisher.Publish(
+                    RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(model, slice),
+                    new V1.Claim { Cancelled = true }, Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
+        _staleClaims.Clear();
+    }
+
+    /// <summary>Returns when <see cref="PublishProgress"/> is next due (monotonic), or long.MaxValue.</summary>
+    public long GetProgressDueMs(TimingProfile timings)
+    {
+        var due = long.MaxValue;
+        foreach (var fetch in _fetching.Values)
+            if (fetch.Percent > fetch.PublishedPercent)
+                due = Math.Min(due, fetch.PublishedMs + (fetch.Percent - fetch.PublishedPercent >= ProgressStepPercent
+                    ? timings.HoldingGapMs : timings.U0.ClaimTtlMs / 2));
+        return due;
+    }
+
+    /// <summary>
+    /// Republishes the claim of each fetch that has advanced by 10 %. Any progress is enough once half of the shortest
+    /// claim lifetime has passed, so that the claim of a slow fetch does not expire.
+    /// </summary>
+    public void PublishProgress(TimingProfile timings, Instant now)
+    {
+        foreach (var (key, fetch) in _fetching.ToList())
+        {
+            var (grown, ageMs) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
+            if (grown >= ProgressStepPercent && ageMs >= timings.HoldingGapMs
+                || grown > 0 && ageMs >= timings.U0.ClaimTtlMs / 2)
+                _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
+        }
+    }
+
+    private void AdvanceMeter(TimingProfile timings, Instant now) =>
+        _throughput.Advance(_fetching.Count > 0, timings, now);
+
+    private ActiveFetch PublishClaim(ActiveFetch fetch, bool cancelled, TimingProfile timings, Instant now)
+    {
+        var body = new V1.Claim
+        {
+            Epoch = Epoch,
+            Score = fetch.Step.Score,
+            ProgressPercent = (uint)fetch.Percent,
+            Cancelled = cancelled,
+            ClaimedMs = (ulong)fetch.ClaimedUnixMs,
+            Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? SliceProgressMap.Empty : fetch.Parts).ToArray()),
+        };
+        var ttl = Math.Max(timings.GetAcquireDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
+        publisher.Publish(
+            RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
+            Math.Min(ttl, timings.LeaseTtlMs));
+        _claimRate.OnPublished(timings, now);
+        return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
+    }
+}
