@@ -94,7 +94,7 @@ internal sealed class AuditRunner(
         _open.Remove(ended.Copy);
         var (audit, timings) = (open.Audit, view.Policy.Timings);
         var context = new ConditionsAtAuditEnd(
-            now.UnixMs, IsAdvertised(view, ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
+            now.UnixMs, view.IsAdvertised(ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
         var before = Tracker.Get(ended.Copy);
         var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);
         Save(ended.Copy, before, timings, now);
@@ -155,7 +155,7 @@ internal sealed class AuditRunner(
     {
         var (copy, timings) = (audit.Copy, view.Policy.Timings);
         var isTurn = audit.Cause == AuditCause.Turn;
-        if (!IsAdvertised(view, copy) || isTurn && HasPassed(copy, view, now)) return;
+        if (!view.IsAdvertised(copy) || isTurn && HasPassed(copy, view, now)) return;
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
@@ -222,7 +222,7 @@ internal sealed class AuditRunner(
         var outdatedMs = Tracker.Copies.Count > MaxHistories ? now.UnixMs - AuditReportCodec.GetFreshMs(timings) : 0;
         bool IsUnused(ReplicaKey copy, ReplicaAuditHistory audits) => audits.RestartMs < oldestMs
             && (audits is { HasCredit: true, DeniedMs: 0 } && audits.PassedMs < outdatedMs
-                || Math.Max(audits.PassedMs, audits.FailedMs) < oldestMs && !IsAdvertised(view, copy));
+                || Math.Max(audits.PassedMs, audits.FailedMs) < oldestMs && !view.IsAdvertised(copy));
         foreach (var (copy, _) in Tracker.Copies.Where(copy => IsUnused(copy.Key, copy.Value)).ToList())
         {
             _unsaved.Remove(copy);
@@ -233,10 +233,6 @@ internal sealed class AuditRunner(
             if (now.MonotonicMs - at >= timings.AuditMs)
                 _suspectMs.Remove(holder);
     }
-
-    private static bool IsAdvertised(SwarmView view, ReplicaKey copy) =>
-        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
-        holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 
     private static long GetStartMs(SwarmView view, NodeId holder) =>
         view.Nodes.TryGetValue(holder, out var node) ? node.StartedMs : 0;

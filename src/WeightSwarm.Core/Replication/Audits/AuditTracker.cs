@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>The effect of one audit challenge on whether a replica counts towards the replica target.</summary>
-public enum AuditVerdict
+internal enum AuditVerdict
 {
     /// <summary>
     /// The audit decided nothing: the answer was missing or unclear, or a failure was ignored during a mass outage.
@@ -31,7 +31,7 @@ public enum AuditVerdict
 /// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
 /// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
 /// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
-public readonly record struct ConditionsAtAuditEnd(
+internal readonly record struct ConditionsAtAuditEnd(
     long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
 
 /// <summary>
@@ -64,10 +64,10 @@ public sealed class AuditTracker
     public ReplicaAuditHistory Get(ReplicaKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
 
     /// <summary>Restores a history saved by an earlier run.</summary>
-    public void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
+    internal void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
     /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
-    public void NoteRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
+    internal void NoteRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
     /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
@@ -91,7 +91,7 @@ public sealed class AuditTracker
     }
 
     /// <summary>Deletes the audit history of a replica.</summary>
-    public void Forget(ReplicaKey copy)
+    internal void Forget(ReplicaKey copy)
     {
         _copies.Remove(copy);
         Failed = Failed.Remove(copy);
@@ -101,7 +101,7 @@ public sealed class AuditTracker
     /// Records the outcome of an audit that requested <paramref name="leaves"/> data blocks (Merkle leaves) of a
     /// replica, and returns the verdict.
     /// </summary>
-    public AuditVerdict RecordOutcome(
+    internal AuditVerdict RecordOutcome(
         ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context,
         TimingProfile timings, string fault = "")
     {

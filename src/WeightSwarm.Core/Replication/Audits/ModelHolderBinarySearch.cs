@@ -1,11 +1,17 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Binary search by node id over the sorted list of nodes that store a model.</summary>
+/// <summary>Looks up what one node stores in a model's list of holders, which is sorted by node id.</summary>
 internal static class ModelHolderBinarySearch
 {
+    /// <summary>Whether the replica's node advertises it, on a volume that is available.</summary>
+    public static bool IsAdvertised(this SwarmView view, ReplicaKey copy) =>
+        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
+
     public static ModelSlicesOnNode? BinarySearch(this ImmutableArray<ModelSlicesOnNode> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;

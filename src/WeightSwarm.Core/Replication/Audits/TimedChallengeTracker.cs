@@ -33,7 +33,7 @@ public sealed class TimedChallengeTracker
         _copies.GetValueOrDefault(copy, TimedChallengeResults.None);
 
     /// <summary>Records the outcome of a challenge.</summary>
-    public void RecordOutcome(ReplicaKey copy, TimedHashOutcome outcome)
+    internal void RecordOutcome(ReplicaKey copy, TimedHashOutcome outcome)
     {
         var results = Get(copy);
         _copies[copy] = outcome switch
@@ -46,5 +46,5 @@ public sealed class TimedChallengeTracker
     }
 
     /// <summary>Deletes the results for a replica.</summary>
-    public void Forget(ReplicaKey copy) => _copies.Remove(copy);
+    internal void Forget(ReplicaKey copy) => _copies.Remove(copy);
 }

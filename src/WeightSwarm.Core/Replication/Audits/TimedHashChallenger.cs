@@ -87,7 +87,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         foreach (var model in view.Watched)
             if (model.Holders.BinarySearch(self) is { } own && !own.Verified.IsEmpty)
                 ScanModel(model, own, from, until, timings, now);
-        foreach (var copy in Tracker.Copies.Keys.Where(copy => !IsAdvertised(view, copy)).ToList())
+        foreach (var copy in Tracker.Copies.Keys.Where(copy => !view.IsAdvertised(copy)).ToList())
             Tracker.Forget(copy);
     }
 
@@ -136,11 +136,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     private bool CanChallenge(SwarmView view, ReplicaKey copy) =>
-        IsAdvertised(view, copy) && IsAdvertised(view, copy with { Holder = self }) &&
+        view.IsAdvertised(copy) && view.IsAdvertised(copy with { Holder = self }) &&
         view.Nodes.TryGetValue(copy.Holder, out var node) && node.AbsentSinceMs is null &&
         !view.FailedAudits.ContainsKey(copy);
-
-    private static bool IsAdvertised(SwarmView view, ReplicaKey copy) =>
-        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
-        holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 }

@@ -4,9 +4,6 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>The circuit breaker's state and the reason for it, which is empty while the breaker is closed.</summary>
-internal sealed record OutageBreakerState(bool Open, string Reason);
-
 /// <summary>
 /// Circuit breaker that holds back repairs during a mass outage. <para> If a third of the network disappears within an
 /// hour, the cause is probably a broken link or a bad release, and re-replicating everything would overload the
@@ -46,22 +43,17 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
         n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);
 
     /// <summary>
-    /// Updates the circuit breaker and returns its state. Call it about once per planner pass. <paramref name="seen"/>
+    /// Updates the breaker and returns whether it is open. Call it about once per planner pass. <paramref name="seen"/>
     /// comes from <see cref="CountRecentlySeen"/> and includes this node. Of the nodes that it monitors (monitoring is
     /// mutual), <paramref name="reached"/> are currently reachable.
     /// </summary>
-    public OutageBreakerState Observe(int seen, int reached, int monitored, Instant now)
+    public bool Observe(int seen, int reached, int monitored, Instant now)
     {
         UpdateAverage(seen, now.MonotonicMs);
-        if (monitored - reached >= MinMissingNodes && 2 * reached < monitored)
-            return new OutageBreakerState(
-                true, $"only {reached} of {monitored} monitored nodes are reachable: this node is cut off");
+        var isCutOff = monitored - reached >= MinMissingNodes && 2 * reached < monitored;
         var missing = _average - ((Int128)seen << FractionBits);
         var few = ((Int128)seen << FractionBits) * 100 < _average * SeenPercent;
-        return few && missing >= (Int128)MinMissingNodes << FractionBits
-            ? new OutageBreakerState(
-                true, $"{seen} nodes seen recently, usually {AverageSeen}: many went offline together")
-            : new OutageBreakerState(false, "");
+        return isCutOff || few && missing >= (Int128)MinMissingNodes << FractionBits;
     }
 
     private void UpdateAverage(int seen, long nowMs)

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -87,7 +86,7 @@ internal sealed class PlannerPass
             needsRepair |= count.NeedBeforeClaims > 0;
             if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(model.Entry, count) is null)
                 nextMissing = slice;
-            if (!model.Claims.IsEmpty && TrustsView)
+            if (!model.Claims.IsEmpty && _own.TrustsView)
                 SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
             if (fetching.Contains(slice))
                 ReviewFetch(tally, slice, count, held.Contains(slice), committed.Contains(slice));
@@ -112,13 +111,6 @@ internal sealed class PlannerPass
             new PartialCopy(model, slice, _candidates.OwnScore, HeldModelPortion.GetBytes(model.Entry, missing)));
     }
 
-    /// <summary>
-    /// Whether this node's knowledge of the network is reliable enough to challenge peers' fetches, or to cancel its
-    /// own in their favour. False just after startup, if its key is in use elsewhere, or if its health is degraded.
-    /// </summary>
-    private bool TrustsView =>
-        !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalNodeHealthScore.DegradedScore;
-
     private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
     {
         var model = tally.Model.Entry;
@@ -136,7 +128,7 @@ internal sealed class PlannerPass
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
             _nodes, tally, count, claim, _own, isCommitted || _consolidator.IsFetching(model.ModelId, slice));
-        if (why is null && !held && !isCommitted && TrustsView && FetchCancellationRule.MayCancel(claim)
+        if (why is null && !held && !isCommitted && _own.TrustsView && FetchCancellationRule.MayCancel(claim)
             && _candidates.HasLostRace(tally, count, bytes))
             why = "other nodes started on this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;

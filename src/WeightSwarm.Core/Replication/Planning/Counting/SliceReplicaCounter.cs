@@ -34,14 +34,6 @@ public sealed class SliceReplicaCounter
         return ToCount(count, new ReplicaCountExplainer(_nodes, tally, slice, count).Write());
     }
 
-    /// <summary>Counts the replicas of one model slice. To count many, reuse one instance instead.</summary>
-    public static SliceReplicaCount Count(ModelReplicationSnapshot model, int slice, SwarmView view, Instant now) =>
-        new SliceReplicaCounter(view, now).Count(model, slice);
-
-    /// <inheritdoc cref="Count(ModelReplicationSnapshot, int, SwarmView, Instant)"/>
-    public static SliceReplicaCount Explain(ModelReplicationSnapshot model, int slice, SwarmView view, Instant now) =>
-        new SliceReplicaCounter(view, now).Explain(model, slice);
-
     internal PlannerNodeTable Nodes => _nodes;
 
     internal SliceReplicaTally TallySlice(ModelReplicationSnapshot model, int slice) =>

@@ -20,7 +20,7 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// node that grinds ids can rank first for some slices until the salt changes. The defence against dishonest nodes is
 /// auditing, not the order. </para>
 /// </summary>
-public static class RendezvousHashing
+internal static class RendezvousHashing
 {
     /// <summary>Number of consecutive model slices (a group) for which a node has the same rendezvous score.</summary>
     public const int SlicesPerGroup = 8;

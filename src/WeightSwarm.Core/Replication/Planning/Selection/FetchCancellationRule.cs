@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -29,8 +28,7 @@ internal static class FetchCancellationRule
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
-        // A node that distrusts its own view does not cancel anything because of it.
-        if (own.InStartupQuiet || own.Health >= LocalNodeHealthScore.DegradedScore) return null;
+        if (!own.TrustsView) return null;
         // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
         if (completesCopy)
             return count.Sources > 0 || own.Origins.Contains(tally.Model.Entry.ModelId) ? null : "no holder is online";

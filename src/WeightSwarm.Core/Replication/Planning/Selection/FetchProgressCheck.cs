@@ -8,4 +8,4 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 /// <param name="Claim">The claimant and the slice.</param>
 /// <param name="TtlMs">How long the claim counts without progress.</param>
-public sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);
+internal sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -50,8 +49,7 @@ internal sealed class PartialCopyCompleter
             .Contains(current.Slice))
             _current = null;
         var stepMs = view.Policy.Timings.U3.StepMs;
-        var next = own.InStartupQuiet || own.IsCloned || own.CircuitBreakerOpen
-            || own.Health >= LocalNodeHealthScore.DegradedScore
+        var next = !own.TrustsView || own.CircuitBreakerOpen
             ? null : copies.OrderBy(copy => copy.MissingBytes).FirstOrDefault(copy =>
                 copy.MissingBytes <= spareBytes
                 && copy.MissingBytes <= own.FreeBytesByModel.GetValueOrDefault(copy.Model.Entry.ModelId, spareBytes)

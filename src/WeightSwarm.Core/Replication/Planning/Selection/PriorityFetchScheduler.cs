@@ -27,7 +27,7 @@ internal sealed class PriorityFetchScheduler(
     {
         var bytes = model.GetSliceBytes(slice);
         if (obstacle is null && own.FreeBytesByModel.GetValueOrDefault(model.ModelId, long.MaxValue) < bytes)
-            obstacle = "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+            obstacle = SliceFetchScheduler.ModelTakesNoSlices;
         if (obstacle is null) ReservedBytes += bytes;
         var step = new ReplicationPlanStep(
             obstacle is null ? ReplicationPlanAction.Take : ReplicationPlanAction.Blocked, model.ModelId, slice,

@@ -31,6 +31,9 @@ internal sealed class SliceFetchScheduler(
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
     ScarceSpaceAllocator? allocation)
 {
+    public const string ModelTakesNoSlices =
+        "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+
     /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
 
@@ -105,8 +108,7 @@ internal sealed class SliceFetchScheduler(
 
     private string DescribeNoSpace(ReplicaDeficit deficit)
     {
-        if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes))
-            return "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+        if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes)) return ModelTakesNoSlices;
         var (_, others, full) = deficit.Candidates;
         if (others == 0 && full > 0) return $"no node has space: all {full + 1} nodes that could take it are full";
         return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";

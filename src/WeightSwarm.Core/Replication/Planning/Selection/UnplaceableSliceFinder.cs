@@ -32,9 +32,6 @@ public sealed class UnplaceableSliceFinder
         _nodes = _counter.Nodes;
     }
 
-    /// <summary>Explains the first slice of the model that no node can store; null if there is none.</summary>
-    public string? Explain(ModelReplicationSnapshot model) => Find(model)?.Text;
-
     /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {

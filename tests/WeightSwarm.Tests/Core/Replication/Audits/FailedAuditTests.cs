@@ -21,7 +21,7 @@ public sealed class FailedAuditTests
 
         static (int, int) GetDurableAndNeed(SwarmView view, int slice)
         {
-            var count = SliceReplicaCounter.Count(view.Models[0], slice, view, SwarmFixture.Now);
+            var count = SwarmFixture.CountReplicas(view, slice);
             return (count.Durable, count.Need);
         }
     }
@@ -30,7 +30,7 @@ public sealed class FailedAuditTests
     public void Explain_FailedCopy_GivesTheReason()
     {
         var view = _swarm.SeenBy(1).WithFailedAudits((2, 1));
-        var copies = SliceReplicaCounter.Explain(view.Models[0], 1, view, SwarmFixture.Now).Copies;
+        var copies = SwarmFixture.ExplainReplicas(view, 1).Copies;
         var verdict = copies.Single(c => c.Node == SwarmFixture.Id(2));
         Assert.Equal((false, "not counted: failed an audit 90 s ago"), (verdict.Counted, verdict.Reason));
     }

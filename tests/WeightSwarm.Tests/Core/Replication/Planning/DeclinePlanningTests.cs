@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
@@ -86,10 +85,10 @@ public sealed class DeclinePlanningTests
         var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 1)).Nodes(1, 3);
         for (var young = 1000; young < 1003; young++) swarm.OnProbation(young).Holds(young, 0);
         Assert.Equal(
-            1, SliceReplicaCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
+            1, SwarmFixture.CountReplicas(swarm.SeenBy(9), 0).Durable);
         for (var n = 1; n <= 3; n++) swarm.Declining(n, _noMit);
         Assert.Equal(
-            3, SliceReplicaCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
+            3, SwarmFixture.CountReplicas(swarm.SeenBy(9), 0).Durable);
     }
 
     [Fact]
@@ -137,6 +136,6 @@ public sealed class DeclinePlanningTests
     private static string? ExplainUnplaceable(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9);
-        return new UnplaceableSliceFinder(view, SwarmFixture.Now).Explain(view.Models[0]);
+        return new UnplaceableSliceFinder(view, SwarmFixture.Now).Find(view.Models[0])?.Text;
     }
 }

@@ -14,8 +14,7 @@ public sealed class OutageCircuitBreakerTests
         return breaker;
     }
 
-    private static OutageBreakerState ObserveAt(
-        OutageCircuitBreaker breaker, int seen, long hours = 24, int reached = 8) =>
+    private static bool ObserveAt(OutageCircuitBreaker breaker, int seen, long hours = 24, int reached = 8) =>
         breaker.Observe(seen, reached, 8, SwarmFixture.Now.Plus(hours * Hour));
 
     [Theory]
@@ -28,24 +27,19 @@ public sealed class OutageCircuitBreakerTests
     [InlineData(10, 7, true)]
     [InlineData(100, 200, false)]
     public void Observe_NodesVanishTogether_OpensBelow85PercentAndThreeNodes(int before, int after, bool open) =>
-        Assert.Equal(open, ObserveAt(CreateSettled(before), after, hours: 23).Open);
+        Assert.Equal(open, ObserveAt(CreateSettled(before), after, hours: 23));
 
     [Fact]
     public void Observe_FirstReading_IsTheAverage() =>
-        Assert.False(ObserveAt(new OutageCircuitBreaker(TimingProfile.Real), 3).Open);
-
-    [Fact]
-    public void Observe_Open_GivesTheReason() =>
-        Assert.Equal("70 nodes seen recently, usually 99: many went offline together",
-            ObserveAt(CreateSettled(100), 70, hours: 24).Reason);
+        Assert.False(ObserveAt(new OutageCircuitBreaker(TimingProfile.Real), 3));
 
     [Fact]
     public void Observe_PermanentLoss_ClosesWithinAWindow()
     {
         var breaker = CreateSettled(100);
-        Assert.True(ObserveAt(breaker, 70).Open);
+        Assert.True(ObserveAt(breaker, 70));
         var hour = 25;
-        while (ObserveAt(breaker, 70, hour).Open) hour++;
+        while (ObserveAt(breaker, 70, hour)) hour++;
         // 70 is 85 % of the average once the average has fallen to 82.3: exp(-t / 3 d) = 0.41, t = 2.7 days.
         Assert.InRange(hour - 24, 60, 70);
     }
@@ -70,7 +64,7 @@ public sealed class OutageCircuitBreakerTests
     [InlineData(0, 0, false)]
     public void Observe_FewMonitoredNodesReachable_Opens(int reached, int monitored, bool open) =>
         Assert.Equal(
-            open, new OutageCircuitBreaker(TimingProfile.Real).Observe(50, reached, monitored, SwarmFixture.Now).Open);
+            open, new OutageCircuitBreaker(TimingProfile.Real).Observe(50, reached, monitored, SwarmFixture.Now));
 
     [Fact]
     public void CountRecentlySeen_IncludesBrieflyOfflineNodes()

@@ -39,7 +39,7 @@ public sealed class ProbationTests
     {
         var swarm = FiveCopySwarm().OnProbation(1, "v4:203.0.113.0/24").Holds(1, 0)
             .Node(2, absentMs: 1_000, subnet: "v4:203.0.113.0/24").Holds(2, 0);
-        var count = SliceReplicaCounter.Explain(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now);
+        var count = SwarmFixture.ExplainReplicas(swarm.SeenBy(9), 0);
         Assert.True(count.Copies.Single(c => c.Node == SwarmFixture.Id(2)).Counted);
         var youngCopy = count.Copies.Single(c => c.Node == SwarmFixture.Id(1));
         Assert.Contains("same subnet", youngCopy.Reason, StringComparison.Ordinal);
@@ -62,7 +62,7 @@ public sealed class ProbationTests
         for (var i = 0; i < 9; i++) swarm.OnProbation(1000 + i).Claims(1000 + i, 0, score: 0);
         swarm.Claims(2, 0, score: 7);
         var view = swarm.SeenBy(1);
-        var count = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+        var count = SwarmFixture.ExplainReplicas(view, 0);
         Assert.Equal((2, 2), (count.Claims, count.Need));
         Assert.Contains(count.Copies, c => c.Reason.StartsWith(
             "download ignored: new node, on probation for another 3 min", StringComparison.Ordinal));
@@ -74,7 +74,7 @@ public sealed class ProbationTests
         var swarm = FiveCopySwarm();
         for (var i = 0; i < 5; i++) swarm.Node(1 + i).OnProbation(1000 + i).Holds(1000 + i, 0);
         var view = swarm.SeenBy(1);
-        var reasons = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now)
+        var reasons = SwarmFixture.ExplainReplicas(view, 0)
             .Copies.Select(c => c.Reason)
             .ToList();
         Assert.Equal(4, reasons.Count(r => r.EndsWith(
@@ -121,7 +121,7 @@ public sealed class ProbationTests
             for (var i = 0; i < young; i++) swarm.OnProbation(1000 + i, DrawSubnet()).Holds(1000 + i, 0);
             for (var i = 0; i < candidates; i++) swarm.Node(2000 + i, subnet: DrawSubnet());
             var view = swarm.SeenBy(1);
-            var count = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+            var count = SwarmFixture.ExplainReplicas(view, 0);
             if (count.Need > 0) continue;
             var left = count.Copies.Count(c => c.Counted && !view.Nodes[c.Node].IsOnProbation(SwarmFixture.Now));
             var holding = count.Copies.Where(c => c.Counted).Select(c => c.Node).ToHashSet();
@@ -145,6 +145,6 @@ public sealed class ProbationTests
     private static SliceReplicaCount CountCopies(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9_999);
-        return SliceReplicaCounter.Count(view.Models[0], 0, view, SwarmFixture.Now);
+        return SwarmFixture.CountReplicas(view, 0);
     }
 }

@@ -82,7 +82,7 @@ public sealed class CorrelatedFailureDetectorTests
     private static SliceReplicaCount Count(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(2);
-        return SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+        return SwarmFixture.ExplainReplicas(view, 0);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class RepeatedAuditFailureFinderTests
     public void Count_CopiesOnDiscreditedNodes_CountsOnlyOne(int first, int second, int counted, int need)
     {
         var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, first), .. Failed(2, second)]);
-        var count = SliceReplicaCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
+        var count = SwarmFixture.CountReplicas(view, Slice);
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
@@ -32,7 +32,7 @@ public sealed class RepeatedAuditFailureFinderTests
     public void Count_WhenNoOtherNodeHasSpace_CountsThemAll()
     {
         var view = CreateSwarm(candidates: 0).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
-        var count = SliceReplicaCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
+        var count = SwarmFixture.CountReplicas(view, Slice);
         Assert.Equal((5, 0), (count.Durable, count.Need));
     }
 
@@ -40,7 +40,7 @@ public sealed class RepeatedAuditFailureFinderTests
     public void Explain_UncountedCopyOnDiscreditedNode_GivesTheReason()
     {
         var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
-        var copies = SliceReplicaCounter.Explain(view.Models[0], Slice, view, SwarmFixture.Now).Copies;
+        var copies = SwarmFixture.ExplainReplicas(view, Slice).Copies;
         var excluded = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
             "not counted: on probation because other parts on this node failed audits; at most 1 of 5 copies may be " +

@@ -11,10 +11,10 @@ public sealed class SliceReplicaCounterTests
     private static SliceReplicaCount Explain(SwarmFixture swarm, int viewer = 1, int slice = 0)
     {
         var view = swarm.SeenBy(viewer);
-        var explained = SliceReplicaCounter.Explain(view.Models[0], slice, view, SwarmFixture.Now);
+        var explained = SwarmFixture.ExplainReplicas(view, slice);
         // The fast path must give the same result, without the explanations.
         Assert.Equal(
-            explained with { Copies = [] }, SliceReplicaCounter.Count(view.Models[0], slice, view, SwarmFixture.Now));
+            explained with { Copies = [] }, SwarmFixture.CountReplicas(view, slice));
         return explained;
     }
 

@@ -101,8 +101,8 @@ public sealed class FetchProgressCheckSelectorTests
         Assert.Empty(ComputePlan(view).Steps);
         var step = Assert.Single(ComputePlan(WithClaims(view, claim => claim with { IsDisproved = true })).Steps);
         Assert.Contains(step.Action, (ReplicationPlanAction[])[ReplicationPlanAction.Wait, ReplicationPlanAction.Take]);
-        var why = SliceReplicaCounter.Explain(
-            WithClaims(view, claim => claim with { IsDisproved = true }).Models[0], 0, view, SwarmFixture.Now);
+        var why = new SliceReplicaCounter(view, SwarmFixture.Now).Explain(
+            WithClaims(view, claim => claim with { IsDisproved = true }).Models[0], 0);
         Assert.Contains(why.Copies, copy => copy.Node == SwarmFixture.Id(Claimant) &&
             copy.Reason.Contains("the node failed to prove it", StringComparison.Ordinal));
     }
