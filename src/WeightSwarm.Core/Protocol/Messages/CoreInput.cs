@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An event for the node's protocol state machine to handle.</summary>
+/// <summary>An event for <see cref="Swarm.SwarmCore"/>, the protocol state machine, to handle.</summary>
 public abstract record CoreInput
 {
     private CoreInput()
@@ -47,10 +47,10 @@ public abstract record CoreInput
     /// <summary>The protocol state machine's event loop ran late by this many milliseconds.</summary>
     public sealed record EventLoopLagged(long Ms) : CoreInput;
 
-    /// <summary>An attempt to dial a peer, requested by the protocol state machine, failed.</summary>
+    /// <summary>A <see cref="CoreOutput.DialPeerRequest"/> failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
-    /// <summary>An attempt to connect back to a peer, to test that it is reachable, has ended.</summary>
+    /// <summary>A <see cref="CoreOutput.DialBackRequest"/>, which tests whether a peer is reachable, ended.</summary>
     public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
@@ -90,20 +90,22 @@ public abstract record CoreInput
     /// <summary>The information that this node publishes about itself has changed.</summary>
     public sealed record NodeDescriptionChanged(NodeSelfDescription Self) : CoreInput;
 
-    /// <summary>The disk space available for another model slice changed.</summary>
+    /// <summary>
+    /// The node's disk space changed. <paramref name="AvailableBytes"/> is the most that any one donated folder has
+    /// left, and <paramref name="FreeBytes"/> is the total that they have left, or 0 while paused.
+    /// </summary>
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
-        /// Per-model overrides of the available bytes, for models that cannot use all of the node's space. The value is
-        /// 0 for a model that is served from the owner's own files, or that the owner has stopped sharing.
+        /// The available bytes for each model that cannot use all of <see cref="AvailableBytes"/>. It is 0 for a model
+        /// served from the user's own files, which are never written, and for one that the user has stopped sharing.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
-        /// The model slices being fetched for which disk space is already reserved, by model id. The reported available
-        /// space excludes them. Null means that every fetch has its reservation; a new fetch gets one only after its
-        /// model has been opened.
+        /// The slices being fetched whose disk space is already deducted from the available bytes, by model id. Null
+        /// means all of them. A new fetch is listed only once its model has been opened.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, SliceSet>? Reserved { get; init; }
 
@@ -111,15 +113,17 @@ public abstract record CoreInput
         public bool IsPaused { get; init; }
     }
 
-    /// <summary>The complete set of models that can currently be downloaded from their origin (source URL).</summary>
+    /// <summary>The complete set of models that can currently be fetched from their download origin.</summary>
     public sealed record UsableWebSeedsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
-    /// <summary>This node checked a model's download URL (origin) and has a result to publish or republish.</summary>
+    /// <summary>
+    /// This node checked whether a model is still at its download origin, and must gossip the result.
+    /// </summary>
     public sealed record UpstreamChecked(Hash256 Model, UpstreamCheckResult Finding) : CoreInput;
 
     /// <summary>
-    /// An HTTP client needs a model slice that is not stored here. It is fetched into the read cache without notifying
-    /// other nodes, unless the node's owner has declined to host the model.
+    /// An HTTP client needs a slice that is not stored here. The node fetches it into the reader cache without
+    /// notifying other nodes. It fetches nothing for a model that the user has declined to host.
     /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
@@ -149,7 +153,7 @@ public abstract record CoreInput
     public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
 
     /// <summary>
-    /// A <see cref="CoreOutput.EvictSliceRequest"/> has been handled, and the resulting free space reported.
+    /// A <see cref="CoreOutput.EvictSliceRequest"/> ended. Sent after any resulting <see cref="CapacityChanged"/>.
     /// </summary>
     public sealed record EvictionEnded(Hash256 Model, int Slice) : CoreInput;
 
@@ -157,8 +161,8 @@ public abstract record CoreInput
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>
-    /// Reports model slices that are already on this node's disks: stored before the last restart, or part of the
-    /// user's own model files.
+    /// Reports slices that are already on disk: stored before the last restart or, if <paramref name="InPlace"/>, in
+    /// the user's own files.
     /// </summary>
     public sealed record HeldSlicesReported(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
@@ -184,8 +188,8 @@ public abstract record CoreInput
     public sealed record ModelDropped(Hash256 Model) : CoreInput
     {
         /// <summary>
-        /// Whether the node stopped serving the model because of an error. If so, its cached slices stay marked as
-        /// cached, so that they do not come back as replicas after recovery.
+        /// Whether an error was the cause. The model's cached slices then stay marked as cached, so that they are not
+        /// mistaken for replicas when the model is loaded again.
         /// </summary>
         public bool IsFault { get; init; }
     }
@@ -194,24 +198,21 @@ public abstract record CoreInput
     public sealed record SliceFetchProgressed(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts)
         : CoreInput;
 
-    /// <summary>A fetch failed.</summary>
+    /// <summary>The download for a <see cref="CoreOutput.StartFetchRequest"/> failed.</summary>
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>
-    /// The complete set of requests to free disk space, caused by the owner or by a volume's state. Replaces the
-    /// previous set.
-    /// </summary>
+    /// <summary>The complete set of requests to free space in donated folders. Replaces the previous set.</summary>
     public sealed record FreeSpaceRequestsChanged(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
-    /// <summary>The complete set of models of which the owner wants a whole copy on this node.</summary>
+    /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
     public sealed record WantedModelsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// The result of challenging another node to prove that it stores a model slice. <paramref name="TicketMs"/> is the
-    /// time at which that node says it announced a plan to delete its own copy; 0 if it has no such plan.
+    /// A <see cref="CoreOutput.PossessionChallengeRequest"/> ended. If the holder intends to delete its own replica,
+    /// <paramref name="TicketMs"/> is when it announced that, in Unix milliseconds; otherwise it is 0.
     /// </summary>
     public sealed record PossessionChallengeEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
@@ -238,7 +239,7 @@ public abstract record CoreInput
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 
-    /// <summary>The time for the next gossip broadcast, given by <c>NextBroadcastMs</c>, has come.</summary>
+    /// <summary>The time in <see cref="Swarm.SwarmCore.NextBroadcastMs"/> has come.</summary>
     public sealed record BroadcastDue : CoreInput;
 
     /// <summary>The periodic timer fired.</summary>

@@ -7,7 +7,9 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An action that the node's protocol state machine asks the I/O layer to perform.</summary>
+/// <summary>
+/// An action that <see cref="Swarm.SwarmCore"/>, the protocol state machine, asks the I/O layer to perform.
+/// </summary>
 public abstract record CoreOutput
 {
     private CoreOutput()
@@ -21,7 +23,8 @@ public abstract record CoreOutput
     public sealed record DialPeerRequest(IPEndPoint Address, NodeId? Peer) : CoreOutput;
 
     /// <summary>
-    /// Dial back a peer at its advertised port, and report the result as <see cref="CoreInput.DialBackEnded"/>.
+    /// Test whether a peer that dialled in is reachable at its advertised port, and report the result as
+    /// <see cref="CoreInput.DialBackEnded"/>.
     /// </summary>
     public sealed record DialBackRequest(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
 
@@ -36,7 +39,7 @@ public abstract record CoreOutput
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
     public sealed record PeerReached(RememberedPeer Peer) : CoreOutput;
 
-    /// <summary>Replace the peers to dial first after a restart.</summary>
+    /// <summary>Save the anchors: the long-lived neighbours to dial first after a restart.</summary>
     public sealed record AnchorPeersChanged(IReadOnlyList<RememberedPeer> Anchors) : CoreOutput;
 
     /// <summary>Save a record for the next run.</summary>
@@ -80,19 +83,19 @@ public abstract record CoreOutput
     public sealed record SaveAuditHistoryRequest(ReplicaKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>
-    /// Move a model slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other
-    /// nodes, either proven or as this node last knew them. <c>Unproven</c> means that the owner's deadline passed, so
-    /// the slice is being deleted without proof of those replicas.
+    /// Move a slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas that other nodes
+    /// proved. If <c>Unproven</c>, <see cref="FreeUpSpaceRequest.DeadlineUnixMs"/> passed without enough proofs, and
+    /// the count is only this node's estimate.
     /// </summary>
     public sealed record TrashSliceRequest(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>Save which of a model's slices are in the read cache, and how recently each was read.</summary>
+    /// <summary>Save which of a model's slices are in the reader cache, and how recently each was read.</summary>
     public sealed record SaveCacheRecencyRequest(CachedSliceRecency Marks) : CoreOutput;
 
     /// <summary>
-    /// Delete a cached slice that another node has just proved it stores. Completion is always reported as
-    /// <see cref="CoreInput.EvictionEnded"/>; if deletion fails, the slice is first reported as still stored.
+    /// Delete a cached slice that another node has just proved it stores. Always reply with
+    /// <see cref="CoreInput.EvictionEnded"/>. If the deletion fails, report the slice as still stored before that.
     /// </summary>
     public sealed record EvictSliceRequest(Hash256 Model, int Slice) : CoreOutput;
 

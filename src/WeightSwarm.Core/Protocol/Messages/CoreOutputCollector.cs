@@ -10,9 +10,7 @@ internal sealed class CoreOutputCollector
     private readonly SortedDictionary<SessionId, AppendablePushFrame> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
-    /// <summary>
-    /// The last frame queued for a peer, if it carries gossip records and more can be appended to it.
-    /// </summary>
+    /// <summary>The last frame queued for a peer, while it is a push that can take more records.</summary>
     private sealed class AppendablePushFrame(V1.Push push)
     {
         public V1.Push Push { get; } = push;

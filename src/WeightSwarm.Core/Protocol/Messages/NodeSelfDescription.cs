@@ -4,13 +4,11 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>The information that a node publishes about itself.</summary>
-/// <param name="Endpoints">At most 4 addresses at which the node is reachable.</param>
-/// <param name="Operator">Failure-domain label; empty for none.</param>
-/// <param name="Site">Failure-domain label; empty for none.</param>
-/// <param name="Draining">Whether the node is handing its replicas over.</param>
-/// <param name="Version">The daemon's version.</param>
-/// <param name="StartedMs">Start time, in Unix milliseconds.</param>
+/// <summary>
+/// The information that a node publishes about itself. It has at most 4 <paramref name="Endpoints"/>.
+/// <paramref name="Operator"/> and <paramref name="Site"/> are failure domain labels, or empty. A node is
+/// <paramref name="Draining"/> while it hands its replicas over. <paramref name="StartedMs"/> is a Unix time.
+/// </summary>
 public sealed record NodeSelfDescription(
     System.Collections.Immutable.ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Endpoints,
     string Operator, string Site, bool Draining, string Version, long StartedMs)
@@ -43,7 +41,7 @@ public sealed record NodeSelfDescription(
     /// <summary>The node's country as an upper-case ISO 3166-1 alpha-2 code; empty if unspecified.</summary>
     public string Country { get; init; } = "";
 
-    /// <summary>Whether the node opens and accepts tunnels, directly or through a relay.</summary>
+    /// <summary>Whether the node supports tunnels: end-to-end TLS connections that a third member can relay.</summary>
     public bool UsesRelays { get; init; }
 
     /// <summary>Whether the node currently relays for members that cannot reach each other.</summary>

@@ -9,7 +9,8 @@ public sealed record SliceReadRequest(Hash256 Model, int FirstSlice, int LastSli
     public bool Covers(Hash256 model, int slice) => model == Model && slice >= FirstSlice && slice <= LastSlice;
 }
 
-/// <summary>The slices of a model that are only cached for HTTP clients, rather than stored as replicas.</summary>
-/// <param name="Model">The model's id.</param>
-/// <param name="LastReads">For each such slice, a number that is higher the more recently it was read.</param>
+/// <summary>
+/// The slices of a model that are only cached for HTTP clients, rather than stored as replicas.
+/// <paramref name="LastReads"/> maps each to a number that is higher the more recently the slice was read.
+/// </summary>
 public sealed record CachedSliceRecency(Hash256 Model, ImmutableSortedDictionary<int, long> LastReads);

@@ -33,10 +33,7 @@ internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int 
 /// </summary>
 internal static class ChallengeAnswerSigning
 {
-    /// <summary>
-    /// Creates the answer to a storage challenge with only its common fields. The caller adds the proof data and the
-    /// signature.
-    /// </summary>
+    /// <summary>Creates an answer's common fields. The caller adds the proof and the signature.</summary>
     public static V1.Answer CreateUnsigned(ISigner signer, ChallengeHeader head, V1.AnswerState state) => new()
     {
         Nonce = ByteString.CopyFrom(head.Nonce.ToArray()),
@@ -44,18 +41,15 @@ internal static class ChallengeAnswerSigning
         Author = ByteString.CopyFrom(signer.PublicKey),
     };
 
-    /// <summary>
-    /// Checks that the audited node signed this answer for this challenge. Returns null if so, otherwise a description
-    /// of the mismatch.
-    /// </summary>
+    /// <summary>Returns null if the holder signed this answer for this challenge, and otherwise the fault.</summary>
     public static string? FindFault(
         V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
-        !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"
-        : NodeId.FromPublicKey(answer.Author.Span) != holder ? "it is signed by another node"
-        : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "its signature is invalid"
+        !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "the answer is for a different challenge"
+        : NodeId.FromPublicKey(answer.Author.Span) != holder ? "the answer is signed by the wrong node"
+        : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "the answer's signature is invalid"
         : null;
 
-    /// <summary>Returns the bytes to sign. Integers are little-endian.</summary>
+    /// <summary>Returns the bytes that an answer's signature covers. Integers are little-endian.</summary>
     public static byte[] GetSignedBytes(
         ReadOnlySpan<byte> domain, NetworkId network, ChallengeHeader head, V1.AnswerState state,
         ReadOnlySpan<byte> added)
@@ -76,9 +70,7 @@ internal static class ChallengeAnswerSigning
         return bytes;
     }
 
-    /// <summary>
-    /// Hashes the data block of each Merkle proof in an answer, and concatenates the hashes for signing.
-    /// </summary>
+    /// <summary>Returns the concatenated hashes of the proofs' data blocks, for signing.</summary>
     public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs)
     {
         var hashes = new byte[proofs.Count * Hash256.Size];

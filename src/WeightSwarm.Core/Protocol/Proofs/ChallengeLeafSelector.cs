@@ -10,10 +10,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// </summary>
 public static class ChallengeLeafSelector
 {
-    /// <summary>
-    /// Maximum number of 16 KiB blocks (Merkle leaves) in one proof-of-possession challenge. It keeps the answer well
-    /// below the maximum frame size.
-    /// </summary>
+    /// <summary>Maximum number of leaves in one challenge, which keeps the answer well below the frame limit.</summary>
     public const int MaxLeaves = 8;
 
     private const int MaxDraws = 1024;
@@ -22,8 +19,7 @@ public static class ChallengeLeafSelector
     private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
 
     /// <summary>
-    /// Selects the <paramref name="count"/> distinct 16 KiB blocks (Merkle leaves) that a challenged node must prove it
-    /// stores, ordered by position. Selects all blocks if the model slice has fewer.
+    /// Selects <paramref name="count"/> distinct leaves in ascending order, or all if the slice has fewer.
     /// </summary>
     public static ImmutableArray<MerkleLeafPosition> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
@@ -40,8 +36,8 @@ public static class ChallengeLeafSelector
     }
 
     /// <summary>
-    /// Selects one 16 KiB block (Merkle leaf) to challenge from the downloaded portions of a model slice; null if they
-    /// contain none. A separate hash prefix makes the choice independent of other kinds of challenge.
+    /// Selects one leaf from the given parts of a slice; null if they contain none. A separate hash prefix makes the
+    /// choice independent of other kinds of challenge.
     /// </summary>
     public static MerkleLeafPosition? SelectWithin(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)
@@ -59,6 +55,6 @@ public static class ChallengeLeafSelector
             if (index < run.Leaves) return new MerkleLeafPosition(run.File, run.FirstLeaf + index);
             index -= run.Leaves;
         }
-        throw new ArgumentOutOfRangeException(nameof(index), index, "the leaf index is beyond the end of the slice");
+        throw new ArgumentOutOfRangeException(nameof(index), index, "the Merkle leaf is beyond the end of the slice");
     }
 }

@@ -7,9 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated request that a node prove its progress in downloading a model slice. <paramref name="Parts"/> is a
-/// non-empty set of the slice's parts that the node has reported as downloaded but not yet proven. The nonce selects
-/// one block (Merkle leaf) in them, which the node must prove it has.
+/// A validated request that a node prove the progress in its fetch claim. The node has reported the non-empty
+/// <paramref name="Parts"/> of the slice as downloaded, and must prove one block in them, selected by the nonce.
 /// </summary>
 public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {
@@ -25,9 +24,7 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
         return message;
     }
 
-    /// <summary>
-    /// Decodes a download progress challenge; null if a field is invalid or it is another kind of challenge.
-    /// </summary>
+    /// <summary>Decodes a challenge; null if a field is invalid or it is another kind of challenge.</summary>
     public static FetchProgressChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
         message.Parts.Length is >= 1 and <= SliceProgressMap.MaxBytes &&
@@ -35,23 +32,17 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
             ? new FetchProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
-    /// <summary>
-    /// Returns the Merkle leaf (16 KiB block) that the challenged node must prove it has; null if the challenged parts
-    /// of the slice contain no file data.
-    /// </summary>
+    /// <summary>Returns the Merkle leaf to prove; null if <see cref="Parts"/> covers no file data.</summary>
     public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
         ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
 
-/// <summary>Creates and checks signed answers to challenges that test a fetch's reported download progress.</summary>
+/// <summary>Creates and checks signed answers to a <see cref="FetchProgressChallenge"/>.</summary>
 public static class FetchProgressAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
 
-    /// <summary>
-    /// Creates a signed answer to a download progress challenge. If its state is <c>Held</c> (the node has the data),
-    /// it must include a Merkle proof.
-    /// </summary>
+    /// <summary>Creates a signed answer. The state <c>Held</c> requires a <paramref name="proof"/>.</summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, FetchProgressChallenge challenge, V1.AnswerState state,
         MerkleLeafProof? proof)
@@ -62,10 +53,7 @@ public static class FetchProgressAnswer
         return answer;
     }
 
-    /// <summary>
-    /// Checks a fetching node's answer using only the manifest, without the file data. Never throws, even on malformed
-    /// input.
-    /// </summary>
+    /// <summary>Checks an answer using only the manifest. Never throws, even on malformed input.</summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
         FetchProgressChallenge challenge, SliceMerkleLeafMap layout)
@@ -78,7 +66,7 @@ public static class FetchProgressAnswer
             V1.AnswerState.NotHeld or V1.AnswerState.Trash =>
                 new ChallengeVerdict(StorageChallengeOutcome.NotHeld, 0, ""),
             V1.AnswerState.Held => Check(answer, challenge, layout),
-            _ => new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "it is busy"),
+            _ => new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the node is busy"),
         };
     }
 
@@ -86,7 +74,7 @@ public static class FetchProgressAnswer
     {
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
         if (challenge.SelectLeaf(layout) is not { } leaf)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the challenged parts have no data");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the challenge covers no file data");
         var fault = PossessionProof.FindFault(
             layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
         return fault is null

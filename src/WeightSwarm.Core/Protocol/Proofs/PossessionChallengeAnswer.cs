@@ -22,7 +22,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
         return message;
     }
 
-    /// <summary>Decodes a challenge to prove possession of a model slice; null if a field is invalid.</summary>
+    /// <summary>Decodes a challenge; null if a field is invalid.</summary>
     public static PossessionChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head
         && message.Leaves is >= 1 and <= ChallengeLeafSelector.MaxLeaves
@@ -41,7 +41,7 @@ public static class PossessionChallengeAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/answer/1\0"u8;
 
-    /// <summary>Creates a signed answer to a challenge to prove possession of a model slice.</summary>
+    /// <summary>Creates a signed answer. For <paramref name="ticketMs"/>, see <see cref="ChallengeVerdict"/>.</summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, PossessionChallenge challenge, V1.AnswerState state,
         IReadOnlyList<MerkleLeafProof> proofs, long ticketMs)
@@ -76,7 +76,7 @@ public static class PossessionChallengeAnswer
                     ? new ChallengeVerdict(StorageChallengeOutcome.Proven, ticket, "")
                     : new ChallengeVerdict(StorageChallengeOutcome.Failed, ticket, fault);
             default:
-                return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticket, "it is busy");
+                return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticket, "the node is busy");
         }
     }
 

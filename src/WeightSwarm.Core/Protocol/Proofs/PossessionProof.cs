@@ -39,18 +39,15 @@ public static class PossessionProof
         return new MerkleLeafProof(block, below.AddRange(above));
     }
 
-    /// <summary>
-    /// Checks that there is a valid Merkle proof for every challenged block, in the order requested. Returns null if
-    /// so, otherwise a description of the fault.
-    /// </summary>
+    /// <summary>Returns null if every challenged block has a valid proof, in order, and otherwise the fault.</summary>
     public static string? FindFault(
         SliceMerkleLeafMap layout, IReadOnlyList<MerkleLeafPosition> drawn, IReadOnlyList<MerkleLeafProof> proofs)
     {
-        if (drawn.Count == 0) return "the slice has no data blocks to prove possession of";
-        if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} leaves, not {drawn.Count}";
+        if (drawn.Count == 0) return "the challenge covers no file data";
+        if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} blocks, not {drawn.Count}";
         for (var i = 0; i < drawn.Count; i++)
             if (FindFault(layout, drawn[i], proofs[i]) is { } fault)
-                return $"leaf {drawn[i].Leaf} of '{layout.GetFile(drawn[i].File).Path}' {fault}";
+                return $"block {drawn[i].Leaf} of '{layout.GetFile(drawn[i].File).Path}' {fault}";
         return null;
     }
 
@@ -60,9 +57,9 @@ public static class PossessionProof
         if (proof.Block.Length != bytes) return $"has {proof.Block.Length} bytes, not {bytes}";
         // The file determines the height, so an inner node cannot be passed off as a leaf.
         var height = layout.GetTreeHeight(place.File);
-        if (proof.Uncles.Length != height) return $"has {proof.Uncles.Length} hashes, not {height}";
+        if (proof.Uncles.Length != height) return $"has {proof.Uncles.Length} hashes in its proof, not {height}";
         var leaf = MerkleTree.HashLeaf(proof.Block.Span);
         return MerkleTree.VerifyProof(leaf, place.Leaf, proof.Uncles, layout.GetFile(place.File).PiecesRoot)
-            ? null : "does not match the file's pieces root";
+            ? null : "does not match the file's hash";
     }
 }

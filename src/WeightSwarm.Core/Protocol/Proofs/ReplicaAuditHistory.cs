@@ -18,8 +18,7 @@ public sealed record ReplicaAuditHistory
     /// <summary>When the audited node first denied having a model slice that it advertises.</summary>
     public long DeniedMs { get; init; }
     /// <summary>
-    /// The audited daemon's start time, by its own clock, as of when it denied having the model slice. Used to detect
-    /// that it has restarted since.
+    /// The start time of the daemon that denied having the slice, by its own clock. Reveals a restart.
     /// </summary>
     public long DeniedStartMs { get; init; }
     /// <summary>When this replica was last selected for extra audits because its node had restarted.</summary>
@@ -35,7 +34,7 @@ public sealed record ReplicaAuditHistory
     public int Fails { get; init; }
     /// <summary>Number of audits in which the node neither proved nor denied having the model slice.</summary>
     public int Unknown { get; init; }
-    /// <summary>Challenges not answered in time.</summary>
+    /// <summary>Number of audit challenges that timed out.</summary>
     public int Offline { get; init; }
 
     /// <summary>Whether the replica counts towards the replica target, as far as this node's own audits show.</summary>

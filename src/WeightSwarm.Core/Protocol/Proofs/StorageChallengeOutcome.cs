@@ -3,9 +3,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>The outcome of challenging a node to prove that it stores a model slice.</summary>
 public enum StorageChallengeOutcome
 {
-    /// <summary>
-    /// The peer sent the requested blocks with valid Merkle proofs, and confirmed that it stores the model slice.
-    /// </summary>
+    /// <summary>The peer confirmed that it stores the slice, and sent the blocks with valid Merkle proofs.</summary>
     Proven,
     /// <summary>The peer answered with wrong bytes.</summary>
     Failed,

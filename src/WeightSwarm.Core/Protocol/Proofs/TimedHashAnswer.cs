@@ -13,7 +13,7 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
     internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
     /// <summary>
-    /// Encodes the challenge for sending. Older nodes read it as a request for zero Merkle proofs and do not answer.
+    /// Encodes the challenge. Older versions read it as a request for zero blocks, and do not answer.
     /// </summary>
     public V1.Challenge ToMessage()
     {
@@ -22,9 +22,7 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
         return message;
     }
 
-    /// <summary>
-    /// Decodes a timed hash challenge; null if a field is out of range or the message is another kind of challenge.
-    /// </summary>
+    /// <summary>Decodes a challenge; null if a field is out of range or it is another kind of challenge.</summary>
     public static TimedHashChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head && message.Leaves == 0
         && message.Spans is >= 1 and <= TimedHashRangeSelector.MaxSpans
@@ -35,11 +33,9 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
 /// <summary>The outcome of challenging a peer to hash parts of a stored model slice within a time limit.</summary>
 public enum TimedHashOutcome
 {
-    /// <summary>
-    /// The peer gave no answer or an inconclusive one, for example because its version does not support this challenge.
-    /// </summary>
+    /// <summary>The answer was missing or inconclusive, as from a version that lacks this challenge.</summary>
     Unknown,
-    /// <summary>The correct hash arrived in time, so the peer stores the data itself.</summary>
+    /// <summary>The correct hash arrived too quickly for the peer to have downloaded the data first.</summary>
     InTime,
     /// <summary>The hash was correct, but arrived too late to have been read from the peer's own disk.</summary>
     Slow,
@@ -50,7 +46,7 @@ public enum TimedHashOutcome
 }
 
 /// <summary>
-/// Creates and checks signed answers to timed storage challenges. In these, a peer must hash parts of a model slice
+/// Creates and checks signed answers to a <see cref="TimedHashChallenge"/>, in which a peer must hash parts of a slice
 /// quickly enough to show that the data is on its own disk.
 /// </summary>
 public static class TimedHashAnswer
@@ -61,15 +57,12 @@ public static class TimedHashAnswer
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/timed/1\0"u8;
 
-    /// <summary>
-    /// Returns the time limit in milliseconds for hashing the given size, from sending the challenge to receiving the
-    /// answer.
-    /// </summary>
+    /// <summary>Returns the time allowed for hashing this many bytes, including the network round trip.</summary>
     public static long GetTimeLimitMs(long bytes) => RoundTripMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
 
     /// <summary>
-    /// Creates a signed answer to a timed storage challenge. If the answer says that the model slice is stored here,
-    /// <paramref name="hash"/> must be the SHA-256 of the nonce and the requested byte ranges.
+    /// Creates a signed answer. For the state <c>Held</c>, <paramref name="hash"/> must be the SHA-256 of the nonce and
+    /// the requested byte ranges.
     /// </summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, TimedHashChallenge challenge, V1.AnswerState state, Hash256? hash)

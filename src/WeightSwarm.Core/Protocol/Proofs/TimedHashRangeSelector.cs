@@ -5,29 +5,28 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Selects the 4 MiB byte ranges (spans) that a timed challenge hashes, at unpredictable offsets derived from the
-/// nonce. A model slice no larger than all spans together is hashed completely. The spans are large enough that
-/// downloading them takes longer than reading them.
+/// Selects the spans to hash for a <see cref="TimedHashChallenge"/>. A span is 4 MiB at an unpredictable offset derived
+/// from the nonce, large enough that downloading it takes longer than reading it. A slice no larger than all spans
+/// together is hashed completely.
 /// </summary>
 public static class TimedHashRangeSelector
 {
-    /// <summary>Maximum number of 4 MiB ranges that a node must hash for one timed challenge.</summary>
+    /// <summary>Maximum number of spans in one challenge.</summary>
     public const int MaxSpans = 16;
 
-    /// <summary>Length of each range that a timed challenge hashes, in 16 KiB blocks (Merkle leaves).</summary>
+    /// <summary>Length of a span, in 16 KiB Merkle leaves.</summary>
     public const int LeavesPerSpan = 256;
 
     /// <summary>
-    /// Minimum size of a model slice, in 16 KiB blocks, for a challenge that times how fast a node hashes it. A node
-    /// that lacks a smaller slice could download it almost as fast as read it from disk.
+    /// Size of the smallest slice worth challenging, in 16 KiB Merkle leaves. Downloading a smaller one is almost as
+    /// fast as reading it from disk.
     /// </summary>
     public const int MinLeaves = 2048;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/spans/1\0"u8;
 
     /// <summary>
-    /// Returns the ranges of 16 KiB blocks (Merkle leaves) that the challenged node must hash, in order. Each range is
-    /// within one file, and ranges may overlap.
+    /// Returns the ranges of leaves to hash, in order. Each is within one file, and they may overlap.
     /// </summary>
     public static ImmutableArray<MerkleLeafRange> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)

@@ -44,7 +44,7 @@ internal static class Mersenne127
         return Fold((r1 & Low63) + high1 + (low < r0 ? 1UL : 0UL), low);
     }
 
-    /// <summary>Reduces 128 bits: the top bit wraps around to bit 0, and the prime itself becomes 0.</summary>
+    /// <summary>Reduces 128 bits modulo 2^127 - 1, by adding bit 127 to bit 0 and mapping the modulus to 0.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static UInt128 Fold(ulong high, ulong low)
     {

@@ -36,7 +36,9 @@ public sealed class RangeFingerprintKey
     /// </summary>
     internal bool IsTrusting { get; }
 
-    /// <summary>Derives a fast but insecure key from a 16-byte salt, for nodes that trust each other.</summary>
+    /// <summary>
+    /// Derives a key for fast, forgeable fingerprints from a 16-byte salt; see <see cref="IsTrusting"/>.
+    /// </summary>
     public static RangeFingerprintKey CreateTrusting(ReadOnlySpan<byte> salt)
     {
         CheckSize(salt);

@@ -20,7 +20,7 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>
     public const int MaxRounds = 16;
 
-    /// <summary>Maximum number of records pushed per step; the rest wait for the next round.</summary>
+    /// <summary>Maximum number of records sent in response to one message; the rest wait for a later one.</summary>
     public const int MaxPushPerStep = 4_096;
 
     /// <summary>A range with fewer items than this is sent as a list of ids; any other is split up.</summary>

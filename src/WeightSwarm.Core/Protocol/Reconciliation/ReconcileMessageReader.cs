@@ -4,17 +4,17 @@ using Body = WeightSwarm.V1.Range.BodyOneofCase;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// A range of record keys from a peer's set reconciliation message. Its bounds are known to be in order, and its
-/// fingerprint or id list to have a valid length.
-/// </summary>
+/// <summary>A range from a peer's message, with ordered bounds and a fingerprint or id list of valid length.</summary>
 internal readonly record struct ReceivedReconcileRange(
     int Position, ReconcileRangeBound Lower, ReconcileRangeBound Upper, V1.Range Wire);
 
 /// <summary>Validates a whole set reconciliation message before any of it is processed.</summary>
 internal static class ReconcileMessageReader
 {
-    /// <summary>Returns the ranges that are not skipped, or null and a reason if the message is malformed.</summary>
+    /// <summary>
+    /// Returns the ranges to compare, without those that the sender marked to skip. Returns null and a reason if the
+    /// message is malformed.
+    /// </summary>
     public static List<ReceivedReconcileRange>? Read(Reconcile message, out string reason)
     {
         reason = ValidateHeader(message) ?? "";

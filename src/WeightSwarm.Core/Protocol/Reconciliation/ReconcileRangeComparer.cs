@@ -75,8 +75,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     }
 
     /// <summary>
-    /// Whether the reply has room to describe a differing range in detail, as a list of ids or as smaller ranges.
-    /// Enough room must remain for one fingerprint for each range that is still to be answered.
+    /// Whether the reply has space to expand a range and still echo one fingerprint for each remaining range.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
         ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)

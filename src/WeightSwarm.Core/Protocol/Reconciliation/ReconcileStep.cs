@@ -12,9 +12,7 @@ internal enum ReconcileOutcome
     /// <summary>The comparison is complete. A responder still sends its reply, to inform the initiator.</summary>
     Done,
 
-    /// <summary>
-    /// The node that started the reconciliation reached the limit of 16 rounds. A new session continues it.
-    /// </summary>
+    /// <summary>The initiator reached the limit of 16 rounds. A new session continues the work.</summary>
     OutOfRounds,
 
     /// <summary>The message answers a session that is not open on this node, and is ignored.</summary>
@@ -27,12 +25,11 @@ internal enum ReconcileOutcome
 /// <summary>The result of processing one reconciliation message.</summary>
 /// <param name="Outcome">The state of the session.</param>
 /// <param name="Reply">The message to send after the pushed records, if any.</param>
-/// <param name="ToPush">Ids that we have and the peer lacks, at most 4,096.</param>
-/// <param name="ToWant">At most 2,048 ids that the peer has and we lack in its ranges. A dishonest peer can list ids
-/// that are indexed under another day or do not exist, so look them up before requesting them.</param>
+/// <param name="ToPush">At most 4,096 ids of records that the peer is missing.</param>
+/// <param name="ToWant">At most 2,048 ids that the peer listed and this node did not find in the same range. A
+/// dishonest peer can list ids from other ranges, or invent them, so look them up before requesting them.</param>
 /// <param name="ItemsRead">Number of items read from the index, at most twice its size.</param>
-/// <param name="Reason">For <see cref="ReconcileOutcome.Malformed"/>, the error and the offending value; otherwise
-/// null.</param>
+/// <param name="Reason">The error and the offending value if the message is malformed; otherwise null.</param>
 internal sealed record ReconcileStep(
     ReconcileOutcome Outcome,
     Reconcile? Reply,
@@ -41,9 +38,7 @@ internal sealed record ReconcileStep(
     long ItemsRead,
     string? Reason)
 {
-    /// <summary>
-    /// Whether the comparison of the two record sets is finished, so that the peer has only records left to send.
-    /// </summary>
+    /// <summary>Whether no ranges are left to compare. Missing records may still be on their way.</summary>
     internal bool IsLast => Outcome == ReconcileOutcome.Done ||
         Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty);
 

@@ -2,15 +2,13 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// Compares a peer's sorted record ids with this node's records in the same range, to find what each side lacks.
-/// </summary>
+/// <summary>Finds the differences between a peer's sorted record ids and the local records in that range.</summary>
 internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) : IIndexRangeVisitor
 {
     private readonly bool[] _found = new bool[theirs.Length];
     private long _seen;
 
-    /// <summary>Offset of the first local item that did not fit in the list of records to send, or -1.</summary>
+    /// <summary>Offset in the range of the first record left out because the push list was full, or -1.</summary>
     public long FirstOverflow { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<RecordIndexItem> run)

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Visits the items of a range in order, one contiguous run at a time.</summary>
+/// <summary>Visits a range of a <see cref="RecordReconciliationIndex"/> in order, one tree leaf at a time.</summary>
 internal interface IIndexRangeVisitor
 {
     void Visit(ReadOnlySpan<RecordIndexItem> run);

@@ -2,15 +2,14 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
 /// A node's records in reconciliation order, stored in a B+ tree with subtree counts. Add, remove, rank and select are
-/// O(log n). A range fingerprint costs one or two multiplications per item (see <see cref="RangeFingerprintKey"/>).
-/// Trusted peers in one process, as in a simulation, use forgeable fingerprints that cost O(log n). Uses about 60 bytes
-/// per item. Not thread-safe.
+/// O(log n). A range fingerprint costs one or two multiplications per item, or O(log n) with a key that
+/// <see cref="RangeFingerprintKey.IsTrusting"/>. Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
 public sealed class RecordReconciliationIndex
 {
     private RecordIndexNode _root = new RecordIndexLeafNode();
 
-    /// <summary>The number of items.</summary>
+    /// <summary>The number of indexed records.</summary>
     public long Count => _root.Count;
 
     /// <summary>Adds an item; returns false if it is already present.</summary>
@@ -36,9 +35,7 @@ public sealed class RecordReconciliationIndex
         return rank < Count && _root.GetAt(rank) == item;
     }
 
-    /// <summary>
-    /// Returns the number of indexed records that sort before a range boundary: 0 to <see cref="Count"/>.
-    /// </summary>
+    /// <summary>Returns the number of items before a bound: 0 to <see cref="Count"/>.</summary>
     public long Rank(ReconcileRangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
 
     /// <summary>Returns the item at a zero-based rank.</summary>

@@ -4,9 +4,10 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// Range-based set reconciliation with one peer (Meyer, 2023), modelled on negentropy. Stateless as a responder; keeps
-/// one open session as an initiator. Each link has its own instance over a shared index. Set <paramref name="trusts"/>
-/// only if both sides run in this process and trust each other.
+/// Finds the records that differ between this node and one peer, by range-based set reconciliation (Meyer, 2023) as in
+/// negentropy. It answers the peer without keeping state, and runs at most one session of its own. Each link has its
+/// own instance over a shared index. <paramref name="trusts"/> selects forgeable fingerprints, and is only for peers in
+/// this process.
 /// </summary>
 /// <remarks>
 /// Both roles process ranges in the same way. Equal fingerprints settle a range. Different ones are answered with a

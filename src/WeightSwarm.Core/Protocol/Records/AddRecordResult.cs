@@ -8,8 +8,8 @@ public enum AddRecordResult
     /// <summary>The record is already in the set.</summary>
     Duplicate,
     /// <summary>
-    /// Superseded: the stored record with this key is newer, or has the same sequence number and a larger id. In the
-    /// latter case, the author is flagged for signing conflicting records.
+    /// The stored record with this key is newer, or has the same sequence number and a larger id, which flags the
+    /// author for signing conflicting records. Also returned for a proposal beyond its author's limit.
     /// </summary>
     Stale,
     /// <summary>
@@ -17,9 +17,9 @@ public enum AddRecordResult
     /// signing conflicting records.
     /// </summary>
     Equivocation,
-    /// <summary>The envelope is invalid, or the subject or body is invalid for its kind.</summary>
+    /// <summary>The record cannot be decoded, or fails <see cref="RecordBodyCodec.IsWellFormed"/>.</summary>
     Malformed,
-    /// <summary>The issue time or time-based sequence number is ahead by more than the allowed clock skew.</summary>
+    /// <summary>The record is dated further in the future than the allowed clock skew.</summary>
     Future,
     /// <summary>The record has expired.</summary>
     Expired,
@@ -32,8 +32,6 @@ public enum AddRecordResult
     NotAuthorised,
     /// <summary>The signature is invalid.</summary>
     BadSignature,
-    /// <summary>
-    /// The record is in a catalogue shard this node does not subscribe to; it is not checked further.
-    /// </summary>
+    /// <summary>This node does not subscribe to the record's catalogue shard, and did not check it further.</summary>
     NotSubscribed,
 }

@@ -9,8 +9,8 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// Reads and writes audit reports: one record per auditing node, listing the replicas that passed. Each item has an
-/// eight-byte id for the node and model, a bitmap of model slices and an age. A report only tells other nodes that a
-/// replica was audited recently; it never changes whether the replica counts.
+/// eight-byte id for the holder and model, a bitmap of slices and the time since the audit. Reports only show which
+/// replicas were audited recently; they never affect whether a replica counts towards the target.
 /// </summary>
 public static class AuditReportCodec
 {
@@ -46,8 +46,8 @@ public static class AuditReportCodec
     }
 
     /// <summary>
-    /// Builds a report of recently passed audits, newest first and truncated to fit. Replicas that have failed since
-    /// are left out.
+    /// Builds a report of at most <see cref="MaxPasses"/> recent passes, newest first. Omits replicas that are
+    /// currently marked as failed.
     /// </summary>
     public static V1.AuditReport Write(
         IReadOnlyDictionary<ReplicaKey, ReplicaAuditHistory> copies, long unixMs, TimingProfile timings)

@@ -3,13 +3,14 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Selects the network rules and catalogue entries that must be re-signed before they expire.</summary>
 public static class CatalogueLeaseRenewal
 {
-    /// <summary>Records renewed per round, so that a large catalogue stays within the peers' rate limits.</summary>
+    /// <summary>
+    /// The number of records to re-sign at a time, so that a large catalogue stays within rate limits.
+    /// </summary>
     public const int BatchSize = 128;
 
     /// <summary>
-    /// Returns one author's records that must be re-signed now, in signing order. A record is due halfway through its
-    /// validity period, because version 0.1 daemons drop expired records. It is also due if it is dated in the future,
-    /// because peers reject it. <paramref name="unixMs"/> is the time as confirmed by peers.
+    /// Selects the next batch of one author's records to re-sign, in signing order; see <see cref="IsDue"/>.
+    /// <paramref name="unixMs"/> must come from a clock that peers agree with.
     /// </summary>
     public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
     {
@@ -30,8 +31,8 @@ public static class CatalogueLeaseRenewal
     }
 
     /// <summary>
-    /// Whether a record of network rules or a catalogue entry must be signed again. True if half of its validity period
-    /// has passed, or if it is dated in the future.
+    /// Whether network rules or a catalogue entry must be re-signed. That is so halfway through the record's lifetime,
+    /// because version 0.1 daemons drop it on expiry, or if it is dated in the future, because peers reject it.
     /// </summary>
     public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
         (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));

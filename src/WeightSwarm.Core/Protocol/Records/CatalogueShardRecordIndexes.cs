@@ -2,10 +2,7 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// The indexes used to find which gossip records differ between this node and a peer. There is one per shard of the
-/// model catalogue, and one for records that belong to no shard.
-/// </summary>
+/// <summary>One reconciliation index per catalogue shard, and one for the records that are in no shard.</summary>
 internal sealed class CatalogueShardRecordIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordReconciliationIndex> _buckets = [];

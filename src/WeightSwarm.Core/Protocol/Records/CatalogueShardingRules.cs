@@ -1,11 +1,12 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The network sizes at which the catalogue is split into shards (buckets), and their number. All nodes of a network
-/// must use the same rules; tests use smaller values.
+/// Defines when and how finely the catalogue is sharded. All nodes of a network must use the same rules; tests use
+/// smaller values.
 /// </summary>
-/// <param name="Above">A node enters sharded mode with more live node records than this.</param>
-/// <param name="Below">A node leaves sharded mode with fewer than this. Less than <paramref name="Above"/>.</param>
+/// <param name="Above">A node enters sharded mode when the network has more members than this.</param>
+/// <param name="Below">It leaves sharded mode when there are fewer than this, which is less than
+/// <paramref name="Above"/>.</param>
 /// <param name="Bits">There are 2^Bits shards; 1 to 10.</param>
 public sealed record CatalogueShardingRules(int Above, int Below, int Bits)
 {

@@ -2,10 +2,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts and validates a node record's rules on which models the node declines to store.</summary>
+/// <summary>Converts and validates decline rules, with which a node publishes the models it will not store.</summary>
 public static class DeclineRuleCodec
 {
-    /// <summary>Decodes the rules of a well-formed node record.</summary>
+    /// <summary>Decodes the decline rules in a well-formed node record.</summary>
     public static ModelDeclineRuleSet Decode(V1.Node body) => body.Declines.Count == 0
         ? Content.Models.ModelDeclineRuleSet.None
         : new ModelDeclineRuleSet([.. body.Declines.Select(d => new ModelDeclineRule

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes reports on the state of a model's download origin (source URL). A report is never treated as
-/// malformed, because older daemons forward such records unchecked and must not be penalised for it.
+/// Reads and writes reports on whether a model is still at its download origin. An invalid report is ignored rather
+/// than rejected: older daemons forward reports unchecked, and a rejection would penalise them.
 /// </summary>
 internal static class DownloadOriginReportCodec
 {
@@ -20,8 +20,7 @@ internal static class DownloadOriginReportCodec
     public static bool IsAboutModel(Record record) => record.Subject.Length == Hash256.Size;
 
     /// <summary>
-    /// Reads a report on a model's download origin, capping its times at the record's issue time; null if this version
-    /// cannot interpret it.
+    /// Reads a report, capping its times at the issue time; null if this version cannot interpret it.
     /// </summary>
     public static UpstreamCheckResult? Read(Record record)
     {

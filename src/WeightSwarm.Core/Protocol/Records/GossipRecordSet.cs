@@ -8,26 +8,22 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// This node's copy of the gossiped records, from which all shared state is derived. For each key (author, kind and
-/// subject) it keeps the record with the highest sequence number until that expires. No tombstones are needed: an old
-/// copy that reappears is rejected as stale before then, and as expired afterwards. Network rules and catalogue entries
-/// are permanent, and stay until they are replaced or their author is no longer authorised.
+/// subject) it keeps the record with the highest sequence number until that expires. No tombstones are needed, because
+/// a replaced record expires no later than its replacement. Network rules and catalogue entries stay until they are
+/// replaced or their author is no longer authorised.
 /// </summary>
 public sealed class GossipRecordSet
 {
     /// <summary>
-    /// Maximum lifetime that a record of network rules or a catalogue entry may state. Only version 0.1 daemons drop
-    /// these records when they expire; later versions keep them.
+    /// Maximum time to live of network rules and catalogue entries. Only version 0.1 daemons drop these on expiry.
     /// </summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
-    /// <summary>
-    /// Maximum lifetime, in milliseconds, of a record that asks for a model to be added to the catalogue or rejects
-    /// such a request.
-    /// </summary>
+    /// <summary>Maximum time to live of a proposal to add a model to the catalogue, and of its rejection.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
     /// <summary>
-    /// Lifetime of a record published only to replace an earlier one and then expire. This retracts a node's membership
-    /// record, or its request to add a model to the catalogue.
+    /// Time to live that marks a node record or proposal as a retraction, which cancels the earlier record with its
+    /// key.
     /// </summary>
     public const long RetractionTtlMs = 1_000;
 
@@ -62,8 +58,8 @@ public sealed class GossipRecordSet
     /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
     /// <summary>
-    /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A record expires only when
-    /// both local and peer time say so. Otherwise a node whose clock jumped forward would drop all other nodes.
+    /// How far the local clock is ahead of most peers' clocks; 0 if it is not. Expiry times allow for this, or a
+    /// forward jump of the clock would expire every other node's records.
     /// </summary>
     public long AheadMs { get; set; }
     /// <summary>
@@ -71,15 +67,8 @@ public sealed class GossipRecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>
-    /// The index used to find which records differ from any peer's. If this node follows only some catalogue shards, it
-    /// excludes the records that belong to a shard.
-    /// </summary>
+    /// <summary>The index reconciled with every peer. In sharded mode it has only the records in no shard.</summary>
     public RecordReconciliationIndex Index => _indexes.Main;
-    /// <summary>
-    /// The indexes used to find which records differ from a peer's: one for all records, and one for each subset that
-    /// is synchronised separately.
-    /// </summary>
     internal ReconciliationIndexes Indexes => _indexes;
     /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
     internal bool IsSharded => _filter is not null;
@@ -139,7 +128,7 @@ public sealed class GossipRecordSet
         return Sorted([.. found]);
     }
 
-    /// <summary>Removes and returns an author's future-dated records, except network rules and the catalogue.</summary>
+    /// <summary>Removes and returns an author's records that are dated in the future, except permanent ones.</summary>
     public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
@@ -154,8 +143,8 @@ public sealed class GossipRecordSet
     public AddRecordResult Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
-    /// Tries to add a record that this node saved or signed. Network rules and catalogue entries are accepted whatever
-    /// their date, so that a wrong clock never hides the catalogue.
+    /// Offers a record that this node has just signed or loaded from its database. Network rules and catalogue entries
+    /// are accepted whatever their date, so that a wrong clock never hides the catalogue.
     /// </summary>
     public AddRecordResult OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
 
@@ -219,7 +208,7 @@ public sealed class GossipRecordSet
         return removed;
     }
 
-    /// <summary>Leaves sharded mode and accepts the records of all catalogue shards (buckets).</summary>
+    /// <summary>Leaves sharded mode and accepts the records of all catalogue shards.</summary>
     internal void KeepAll()
     {
         _filter = null;

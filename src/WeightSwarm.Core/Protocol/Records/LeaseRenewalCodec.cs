@@ -13,16 +13,13 @@ internal static class LeaseRenewalCodec
     /// <summary>Maximum number of records that one lease renewal can list.</summary>
     public const int MaxListed = 1024;
 
-    /// <summary>Maximum number of lease renewal records per author. Each has a page number, starting at 0.</summary>
+    /// <summary>Maximum number of renewals per author. Each is one page of its list of ids, numbered from 0.</summary>
     public const int MaxPages = 16;
 
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>
-    /// Returns the subject field that distinguishes an author's lease renewal records from each other: the record's
-    /// number (page), or empty for number 0.
-    /// </summary>
+    /// <summary>Returns a page's record subject: the page number, or empty for page 0.</summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -30,13 +27,10 @@ internal static class LeaseRenewalCodec
     internal static int GetPage(Record renewal) =>
         renewal.Subject.IsEmpty ? 0 : (int)BinaryPrimitives.ReadUInt32BigEndian(renewal.Subject);
 
-    /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
+    /// <summary>Whether records of a kind can be renewed. A renewal has no effect on any other kind.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>
-    /// Whether a renewable record is past its original expiry time, so that it is accepted only if a renewal record
-    /// extends it.
-    /// </summary>
+    /// <summary>Whether a record is past its own expiry time, so that peers accept it only with a renewal.</summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 

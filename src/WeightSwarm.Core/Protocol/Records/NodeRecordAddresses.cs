@@ -6,7 +6,8 @@ namespace WeightSwarm.Core.Protocol.Records;
 public static class NodeRecordAddresses
 {
     /// <summary>
-    /// Returns the gossip addresses that any node can dial; none for an IPv6-only or undialable node.
+    /// Returns the gossip addresses offered to all peers; empty if the node is undialable, or dialable only at the
+    /// addresses of <see cref="GetIPv6Gossip"/>.
     /// </summary>
     public static IEnumerable<IPEndPoint> GetGossip(V1.Node node) =>
         node.Endpoints.Where(e => e.GossipPort > 0).Select(e => ToEndPoint(e, e.GossipPort));

@@ -16,16 +16,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
-    /// <summary>
-    /// The index for reconciling all records with a version 0.1 daemon. It omits expired network rules and catalogue
-    /// entries, which that version rejects.
-    /// </summary>
+    /// <summary>All records that a version 0.1 daemon accepts, for reconciling with such a daemon.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>
-    /// The index for reconciling network-wide records (those in no catalogue shard) with a version 0.1 daemon. It omits
-    /// the expired records that version 0.1 rejects.
-    /// </summary>
+    /// <summary>The records of <see cref="LeasedAll"/> that are in no catalogue shard.</summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
         new(table, static r => CatalogueShard.Compute(r, CatalogueShard.MaxBits) == CatalogueShard.None);
 
@@ -46,13 +40,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     public RecordReconciliationIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
-    /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
+    /// <summary>Drops the indexes of catalogue shards that this node no longer subscribes to.</summary>
     public void Trim(SubscribedRecordFilter kept) => _scopes?.Trim(kept);
 
-    /// <summary>
-    /// Frees the per-shard record indexes that were built only to answer peers. Does nothing if this node follows only
-    /// some catalogue shards, because it then needs them itself.
-    /// </summary>
+    /// <summary>Frees the per-shard indexes, unless this node is in sharded mode and needs them itself.</summary>
     public void ForgetScopes()
     {
         if (!_isSharded) _scopes = null;

@@ -4,7 +4,9 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>An immutable signed record. Its bytes are stored and forwarded as received, never re-encoded.</summary>
+/// <summary>
+/// An immutable signed statement, the unit of gossip. Its bytes are stored and forwarded as received, never re-encoded.
+/// </summary>
 public sealed class Record
 {
     private readonly byte[] _bytes;
@@ -17,7 +19,7 @@ public sealed class Record
         Key = RecordKey.Create(NodeId.FromPublicKey(PublicKey), (RecordKind)envelope.Kind, Subject);
     }
 
-    /// <summary>The serialised envelope.</summary>
+    /// <summary>The whole record as stored and sent: a serialised <see cref="V1.Envelope"/>.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes;
     /// <summary>SHA-256 of the signed bytes.</summary>
     public Hash256 Id { get; }
@@ -51,18 +53,23 @@ public sealed class Record
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
     /// <summary>
-    /// Whether the record's only purpose is to cancel an earlier record with the same key. Nodes keep such a record
-    /// for as long as the allowed clock skew.
+    /// Whether the record only cancels an earlier one with the same key. Nodes drop it once the allowed clock skew has
+    /// passed.
     /// </summary>
     public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;
 
-    /// <summary>Whether the issue time or sequence number is later than a time in Unix milliseconds.</summary>
+    /// <summary>
+    /// Whether the issue time, or the sequence number (which follows the clock), is after a Unix time.
+    /// </summary>
     public bool IsDatedAfter(long unixMs) => IssuedMs > unixMs || Seq > (ulong)unixMs;
 
     private IMessage? _parsed;
     private object? _derived;
 
-    /// <summary>Caches a value computed from this record alone. Use only one such function per record kind.</summary>
+    /// <summary>
+    /// Calls <paramref name="make"/> once and caches the result. A record has only one cache slot, so use the same
+    /// function for all records of a kind.
+    /// </summary>
     internal T GetDerived<T>(Func<Record, T> make) where T : class => _derived as T ?? (T)(_derived = make(this));
 
     /// <summary>Parses the body once and caches it. Callers must not modify the result.</summary>

@@ -49,7 +49,7 @@ public static class RecordBodyCodec
         }
     }
 
-    /// <summary>Decodes a well-formed record of the network rules (charter).</summary>
+    /// <summary>Decodes a well-formed record of the network rules.</summary>
     public static Charter MapCharter(Record record)
     {
         var body = V1.Charter.Parser.ParseFrom(record.Body);
@@ -58,10 +58,10 @@ public static class RecordBodyCodec
         return new Charter(body.Name, [.. curators], ReadPolicy(body.Policy));
     }
 
-    /// <summary>Encodes the network rules, with an empty list of the keys allowed to add models.</summary>
+    /// <summary>Encodes network rules that have no curators.</summary>
     public static V1.Charter MapCharter(string name, Policy policy) => MapCharter(new Charter(name, [], policy));
 
-    /// <summary>Encodes the network rules (charter).</summary>
+    /// <summary>Encodes the network rules.</summary>
     public static V1.Charter MapCharter(Charter charter)
     {
         var body = new V1.Charter
@@ -93,7 +93,7 @@ public static class RecordBodyCodec
     /// <summary>Encodes a catalogue entry.</summary>
     public static V1.Entry MapEntry(Entry entry) => CatalogueEntryCodec.Map(entry);
 
-    /// <summary>Encodes a catalogue entry, keeping the added and changed dates of an earlier version.</summary>
+    /// <summary>Encodes a catalogue entry with explicit dates, such as those of the entry that it replaces.</summary>
     public static V1.Entry MapEntry(Entry entry, CatalogueEntryDates dates)
     {
         var body = CatalogueEntryCodec.Map(entry);
@@ -102,8 +102,8 @@ public static class RecordBodyCodec
     }
 
     /// <summary>
-    /// Encodes a model's withdrawal from the catalogue, for the network's founder to sign on behalf of the node that
-    /// withdrew it. Unlike the founder's own withdrawals, it does not override other nodes' entries for the model.
+    /// Encodes a curator's withdrawal of a model, for the founder to sign in the curator's place. It is marked as
+    /// inherited, so unlike the founder's own withdrawals it does not override other curators' entries.
     /// </summary>
     public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
     {
@@ -160,10 +160,7 @@ public static class RecordBodyCodec
     /// <summary>Parses the body of a refusal record, which rejects a model proposed for the catalogue.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
 
-    /// <summary>
-    /// Builds the subject (key) of a record that rejects a request to add a model: the model id followed by the
-    /// requesting node's id.
-    /// </summary>
+    /// <summary>Builds the subject of a proposal's rejection: the model id followed by the proposer's id.</summary>
     public static byte[] CreateRefusalSubject(Hash256 model, NodeId proposer) =>
         [.. model.ToArray(), .. proposer.Hash.ToArray()];
 

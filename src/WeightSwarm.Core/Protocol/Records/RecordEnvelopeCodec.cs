@@ -7,8 +7,8 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// Encodes, decodes and signs record envelopes. The signature covers a domain string, the network id, the author's key
-/// and every field with its length, so no field can be mistaken for another (libp2p RFC 0002, BEP 44). Including the
-/// author's key gives identical statements by two authors different record ids.
+/// and every field with its length, so no field can be mistaken for another (libp2p RFC 0002, BEP 44). The record id is
+/// the hash of those bytes, so it differs even if two authors make the same statement.
 /// </summary>
 public static class RecordEnvelopeCodec
 {

@@ -21,7 +21,7 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
                 yield return renewal;
     }
 
-    /// <summary>Returns the expiry time of a record that is added now.</summary>
+    /// <summary>Returns the expiry time of a record that is being stored.</summary>
     public long ComputeExpiryMs(Record record, long clockSkewMs, Instant now) =>
         record.IsPermanent
             ? long.MaxValue : Math.Max(ComputeOwnExpiryMs(record, clockSkewMs, now), GetRenewedUntilMs(record));
@@ -29,9 +29,8 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
     public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
-    /// Recomputes expiry times when a renewal (a record that extends the life of those it lists) is added, replaced or
-    /// removed. <paramref name="renewal"/> is the new one, or null after a removal. <paramref name="old"/> is the
-    /// previous one, or null if there was none.
+    /// Recomputes expiry times when <paramref name="renewal"/> replaces <paramref name="old"/>. The first is null after
+    /// a removal, and the second is null if there was none.
     /// </summary>
     public void Update(Record? renewal, Record? old, long clockSkewMs, Instant now)
     {
@@ -51,8 +50,7 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
             Math.Max(Math.Min(endsMs, ComputeOwnExpiryMs(record, clockSkewMs, now)), GetRenewedUntilMs(record)));
 
     /// <summary>
-    /// Returns the monotonic time until which a record's author has extended its life; <see cref="long.MinValue"/> if
-    /// no renewal lists the record.
+    /// Returns the latest expiry time of the renewals that list a record; <see cref="long.MinValue"/> if none does.
     /// </summary>
     private long GetRenewedUntilMs(Record record)
     {

@@ -25,10 +25,8 @@ public enum RecordKind
     Proposal = 9,
     /// <summary>A rejection of a request to add a model to the catalogue.</summary>
     Refusal = 10,
-    /// <summary>
-    /// Extends the expiry of the records that describe a node and list its stored slices, without resending them.
-    /// </summary>
+    /// <summary>Extends the lifetime of its author's node and holding records, without resending them.</summary>
     Renewal = 11,
-    /// <summary>The state of a model's source URL, as checked by a node that holds the model.</summary>
+    /// <summary>The state of a model's download origin, as checked by a node that holds the model.</summary>
     OriginReport = 12,
 }

@@ -4,14 +4,16 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Issues sequence numbers that increase, even across restarts, unless rewound.</summary>
+/// <summary>
+/// Issues sequence numbers that increase, even across restarts. Only <see cref="RewindTo"/> lowers them.
+/// </summary>
 public interface ISequenceNumberSource
 {
     /// <summary>The largest record sequence number that may have been used.</summary>
     ulong Last { get; }
 
     /// <summary>
-    /// Returns the next sequence number, at least <paramref name="unixMs"/>, after saving it to disk.
+    /// Saves the next sequence number to disk and returns it. It is at least <paramref name="unixMs"/>.
     /// </summary>
     ulong Next(long unixMs);
 
@@ -31,9 +33,9 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
 
     /// <summary>
-    /// Creates a signed record with the next sequence number, which is normally at least the current Unix time in
-    /// milliseconds. If <paramref name="clockTrusted"/> is false, the number ignores the clock: peers would reject a
-    /// number from a clock wrongly set to 2038 until that year.
+    /// Creates a signed record with the next sequence number. The number is at least the current Unix time in
+    /// milliseconds only if <paramref name="clockTrusted"/>, because peers reject a number that lies in the future
+    /// until that time comes.
     /// </summary>
     public Record Create(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)

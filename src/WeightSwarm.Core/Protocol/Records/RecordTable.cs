@@ -6,8 +6,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Stores records and their expiry times, indexed by key and by id. Uses about 40 bytes per record, in addition to the
-/// record objects, which all record sets in a process share.
+/// Stores gossip records and their expiry times, indexed by key and by id. Uses about 40 bytes per record, not counting
+/// the <see cref="Record"/> itself.
 /// </summary>
 internal sealed class RecordTable(ulong salt)
 {
@@ -52,8 +52,8 @@ internal sealed class RecordTable(ulong salt)
     }
 
     /// <summary>
-    /// Recomputes the expiry time of records that their author has renewed. The records are identified by the first
-    /// eight bytes of their id. Kinds of record that cannot be renewed are skipped.
+    /// Recomputes the expiry time of each renewable record by an author whose id starts with these eight bytes.
+    /// <paramref name="computeExpiry"/> receives the record and its current expiry time.
     /// </summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {

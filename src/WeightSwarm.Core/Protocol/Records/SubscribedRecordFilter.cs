@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Selects the records that a node keeps in sharded mode: its own, those that belong to no catalogue shard (bucket),
-/// and those in its subscribed shards. There are 2^<paramref name="bits"/> shards.
+/// Selects the records that a node keeps in sharded mode: its own, those in no catalogue shard, and those in its
+/// subscribed shards. There are 2^<paramref name="bits"/> shards.
 /// </summary>
 internal sealed class SubscribedRecordFilter(NodeId self, int bits, IEnumerable<int> buckets)
 {

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// A set reconciliation index of the records that <paramref name="includes"/> selects. It omits expired network rules
-/// and catalogue entries: version 0.1 daemons reject those, so reconciling with one would never converge.
+/// A reconciliation index of the records that <paramref name="includes"/> selects, for version 0.1 peers. It omits
+/// expired network rules and catalogue entries: such peers reject them, so the two sets would never converge.
 /// </summary>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
@@ -14,9 +14,7 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>
-    /// Whether a record holds network rules or a catalogue entry and its stated lifetime ended by the cutoff (Unix ms).
-    /// </summary>
+    /// <summary>Whether a record is permanent but its time to live ended by the cutoff, a Unix time.</summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 

@@ -56,7 +56,7 @@ public sealed class FetchProgressAnswerTests
     {
         var answer = FetchProgressAnswer.Create(
             TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, null);
-        Assert.Equal((StorageChallengeOutcome.Unknown, "it is signed by another node"),
+        Assert.Equal((StorageChallengeOutcome.Unknown, "the answer is signed by the wrong node"),
             (Check(answer, Challenge()).Outcome, Check(answer, Challenge()).Fault));
     }
 

@@ -57,7 +57,7 @@ public sealed class PossessionChallengeAnswerTests
     {
         var answer = PossessionChallengeAnswer.Create(
             TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, [], 0);
-        Assert.Equal("it is signed by another node", Check(answer, Challenge()).Fault);
+        Assert.Equal("the answer is signed by the wrong node", Check(answer, Challenge()).Fault);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class PossessionChallengeAnswerTests
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proofs, 0);
             var verdict = Check(answer, challenge);
             Assert.Equal(StorageChallengeOutcome.Failed, verdict.Outcome);
-            Assert.Contains("does not match the file's pieces root", verdict.Fault, StringComparison.Ordinal);
+            Assert.Contains("does not match the file's hash", verdict.Fault, StringComparison.Ordinal);
         }
     }
 

@@ -67,7 +67,7 @@ public sealed class PossessionProofTests
     public void FindFault_WrongNumberOfLeaves_IsReported()
     {
         var position = _model.GetLeaves(0)[0];
-        Assert.Equal("the answer has 0 leaves, not 1", PossessionProof.FindFault(_model.ByManifest, [position], []));
+        Assert.Equal("the answer has 0 blocks, not 1", PossessionProof.FindFault(_model.ByManifest, [position], []));
         Assert.NotNull(PossessionProof.FindFault(
             _model.ByManifest, [position], [_model.Prove(position), _model.Prove(position)]));
         Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [], []));
