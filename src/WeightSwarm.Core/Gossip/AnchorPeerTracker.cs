@@ -3,15 +3,15 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Tracks the two longest-lived neighbours that this node chose itself. The next run dials them first, so an attacker
-/// cannot eclipse the node by being first to connect after a restart.
+/// Tracks the anchors: the two longest-lived neighbours that this node chose itself. It dials them first after a
+/// restart, so an attacker cannot eclipse the node by being first to connect.
 /// </summary>
 internal sealed class AnchorPeerTracker(
     GossipSessionTable sessions, GossipNeighbourManager overlay, CoreOutputCollector outbox)
 {
     private List<RememberedPeer> _anchors = [];
 
-    /// <summary>Emits a request to save the peers to dial first after a restart, if they have changed.</summary>
+    /// <summary>Saves the anchors if they have changed.</summary>
     public void Update()
     {
         Session? oldest = null, second = null;

@@ -12,8 +12,8 @@ namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
 /// Coordinates a node's gossip components, each of which keeps its own state. Components never call back: they return
-/// their results (a violation, streams to close, a new record), and this class acts on them. It does no I/O: outputs go
-/// to the outbox, time is an argument, and randomness comes from the seed.
+/// their results (a violation, streams to close, a new record), and this class acts on them. It is deterministic: it
+/// queues outputs instead of doing I/O, takes the time as an argument and uses a seeded random generator.
 /// </summary>
 internal sealed class GossipCoordinator
 {
@@ -81,12 +81,10 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
-    /// <summary>
-    /// Whether an extra round of record reconciliation is scheduled with any peer, ahead of the periodic one.
-    /// </summary>
+    /// <summary>Whether an extra reconciliation is scheduled with any peer, ahead of the periodic one.</summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
-    /// <summary>Monotonic time of the next broadcast work; <see cref="long.MaxValue"/> if there is none.</summary>
+    /// <inheritdoc cref="PlumtreeBroadcaster.NextDueMs"/>
     public long NextBroadcastMs => _broadcast.NextDueMs;
 
     /// <inheritdoc cref="GossipSchedule.GetNextDueMs"/>
@@ -153,7 +151,7 @@ internal sealed class GossipCoordinator
         _bucketReconciliation.ForgetScopes(now);
     }
 
-    /// <summary>Runs the broadcast work that is due at <see cref="NextBroadcastMs"/>.</summary>
+    /// <summary>Announces queued record ids, and requests announced records that are overdue.</summary>
     public void UpdateBroadcast(Instant now)
     {
         _broadcast.SendAnnouncements(now);
@@ -173,18 +171,14 @@ internal sealed class GossipCoordinator
         return _bucketLinks.Update(now);
     }
 
-    /// <summary>
-    /// Drops the gossip links that were kept for individual catalogue shards. Call when the node stops dividing the
-    /// catalogue into shards.
-    /// </summary>
+    /// <summary>Drops all links kept for catalogue shards. Call after leaving sharded mode.</summary>
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
     public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
 
     /// <summary>
-    /// Reconciles after the charter (network rules) changes, to get records that were rejected under the old charter or
-    /// before there was one.
+    /// Reconciles after the network rules arrive or change, to get records that were rejected before.
     /// </summary>
     public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
 
@@ -330,9 +324,9 @@ internal sealed class GossipCoordinator
 
     /// <summary>
     /// Closes one of two streams to the same peer, and returns whether the new one survives. After simultaneous dials,
-    /// both sides keep a direct stream over a relayed one, or else the stream opened by the smaller id. If the streams
-    /// have the same direction, or one is older than a dial can take, the newer wins: the peer has restarted, or a
-    /// second node is using its key and must be detected.
+    /// both sides keep a direct stream over a relayed one, or else the one that the node with the lower id opened. The
+    /// newer stream wins if both have the same direction or they opened at least <see cref="MaxDialMs"/> apart: the
+    /// peer has then restarted, or a second node is using its key and must be detected.
     /// </summary>
     private bool ResolveDuplicateStream(Session session)
     {

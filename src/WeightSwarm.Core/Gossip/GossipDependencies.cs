@@ -15,12 +15,9 @@ internal sealed record GossipDependencies(
     NodeId Self, GossipRecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {
-    /// <summary>
-    /// Whether all peers run in this process and so can be trusted. The hashes used to compare record sets with them
-    /// then need not be cryptographically secure.
-    /// </summary>
+    /// <inheritdoc cref="Swarm.SwarmCoreDependencies.TrustsPeers"/>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>Subscriptions to catalogue shards (buckets); null if sharding is not used.</summary>
+    /// <summary>Subscriptions to catalogue shards; null if sharding is not used.</summary>
     public CatalogueShardSubscriberTracker? Buckets { get; init; }
 }

@@ -10,9 +10,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Chooses which connected peers are gossip neighbours, with which broadcasts are exchanged. Both sides must agree to
-/// such a link. A node seeks six neighbours among all members, including two that it dialled itself. It accepts up to
-/// twelve, and twelve more for nodes that have no neighbour at all.
+/// Chooses this node's gossip neighbours: the connected peers with which it exchanges broadcasts. Both sides must agree
+/// to such a link. A node seeks six neighbours among all members, including two that it dialled itself. It accepts up
+/// to 12, or up to 24 if the requester has no neighbour at all, or up to 64 in sharded mode.
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
@@ -28,10 +28,7 @@ internal sealed class GossipNeighbourManager(
     /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
 
-    /// <summary>
-    /// Whether too few of this node's gossip neighbours are trusted peers that it dialled itself, as opposed to new
-    /// nodes or peers that dialled in.
-    /// </summary>
+    /// <summary>Whether fewer than two neighbours are trusted peers that this node dialled itself.</summary>
     public bool LacksOwnChoice
     {
         get
@@ -46,7 +43,7 @@ internal sealed class GossipNeighbourManager(
 
     private TimingProfile Timings => records.Timings;
 
-    /// <summary>Whether this node dialled the peer itself and the peer is no longer a new, untrusted node.</summary>
+    /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Asks connected peers to become gossip neighbours, if this node needs more.</summary>
@@ -58,9 +55,7 @@ internal sealed class GossipNeighbourManager(
                 RequestIfWanted(session, now);
     }
 
-    /// <summary>
-    /// Returns when this node can next ask a connected peer to become a gossip neighbour, on the monotonic clock.
-    /// </summary>
+    /// <summary>Returns the monotonic time at which this node can next ask a peer to become a neighbour.</summary>
     public long GetRequestDueMs()
     {
         var due = long.MaxValue;
@@ -93,9 +88,7 @@ internal sealed class GossipNeighbourManager(
         return true;
     }
 
-    /// <summary>
-    /// Handles a peer's message that requests, accepts, rejects or ends a gossip neighbour relationship.
-    /// </summary>
+    /// <summary>Handles a peer's message that requests, accepts, rejects or ends a neighbour link.</summary>
     public void OnNeighbour(Session session, V1.Neighbour message, Instant now)
     {
         var before = session.Active;
@@ -166,9 +159,8 @@ internal sealed class GossipNeighbourManager(
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
-    /// Whether there is room to accept a peer as a gossip neighbour. New, untrusted nodes get at most half of the
-    /// slots, and each IPv4 /16 or IPv6 /32 only a few. An attacker with many nodes therefore cannot crowd out peers
-    /// that have no alternative.
+    /// Whether this node can accept a peer as a neighbour. Nodes on probation get at most half of the slots, and each
+    /// IPv4 /16 or IPv6 /32 only a few, so an attacker with many nodes cannot crowd out honest peers.
     /// </summary>
     private bool HasCapacityFor(Session session, int max)
     {

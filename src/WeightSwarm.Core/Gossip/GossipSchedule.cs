@@ -35,9 +35,9 @@ internal sealed class GossipSchedule(
     }
 
     /// <summary>
-    /// Returns the time up to which upcoming pings and record reconciliations should run now, as one batch. It is in
-    /// the future only if one of them is already due. Batching wakes the node about once per ping period instead of
-    /// once per peer connection.
+    /// Returns the cutoff for this tick's pings and reconciliations. If any is due, the cutoff is half a ping period
+    /// ahead, so that those due soon join it; otherwise it is now. The node then wakes about once per period instead of
+    /// once per peer.
     /// </summary>
     public Instant GetHorizon(Instant now)
     {

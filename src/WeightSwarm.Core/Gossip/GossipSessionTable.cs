@@ -25,10 +25,7 @@ internal sealed class GossipSessionTable
     /// <summary>Number of streams to current neighbours in the gossip overlay.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <summary>
-    /// Number of peers that this node has asked to be its gossip neighbours and that have accepted or not yet replied.
-    /// It aims for six.
-    /// </summary>
+    /// <inheritdoc cref="OverlayLinkCounter.Requested"/>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);

@@ -34,7 +34,10 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutput
         network.Hash.ToArray(),
         (byte[])[.. "weightswarm/membership/1\0"u8, .. dialler.Hash.ToArray(), .. listener.Hash.ToArray()]);
 
-    /// <summary>Sends the first frame of a new stream, if this node may send one.</summary>
+    /// <summary>
+    /// Sends the first frame: the hello in a public network, and otherwise the dialler's membership proof, if the peer
+    /// accepts one.
+    /// </summary>
     public void Start(Session session, bool peerAcceptsProof)
     {
         if (!IsIdSecret) SendHello(session);

@@ -11,8 +11,8 @@ internal interface IMembershipQueries
     bool IsMember(NodeId node);
 
     /// <summary>
-    /// Whether a node is within the limit on nodes per IP address range. Nodes over the limit are not counted or
-    /// dialled, and their records are not broadcast.
+    /// Whether a node is within the limit on members per IP address range. A node over the limit is left out of the
+    /// network view and not dialled, and its records are not broadcast.
     /// </summary>
     bool IsAdmitted(NodeId node);
 

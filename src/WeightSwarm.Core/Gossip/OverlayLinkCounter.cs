@@ -11,12 +11,10 @@ internal sealed class OverlayLinkCounter
     /// <summary>Number of neighbour links that this node asked for, pending or accepted. The target is six.</summary>
     public int Requested { get; private set; }
 
-    /// <summary>Invalidates the cached link counts after a stream closes.</summary>
     public void Invalidate() => _isStale = true;
 
     /// <summary>
-    /// Marks the cached neighbour counts as stale if a flag on a gossip session changed. Returns
-    /// <paramref name="after"/>, for use in the flag's setter.
+    /// Invalidates the counts if a session flag changed. Returns the new value, for the flag's setter.
     /// </summary>
     public bool Track(bool before, bool after)
     {

@@ -16,7 +16,7 @@ internal sealed class PlumtreeBroadcaster(
     GossipSessionTable sessions, GossipRecordSet records, CatalogueShardSubscriberTracker? buckets, RecordSender sender,
     CoreOutputCollector outbox)
 {
-    /// <summary>Maximum number of records in a push, or of ids in a message.</summary>
+    /// <summary>Maximum number of records, or of record ids, in one broadcast frame.</summary>
     public const int MaxIds = 1024;
 
     private const int MaxMissing = 1 << 14, MaxAnnouncers = 8;
@@ -60,8 +60,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Whether a record is older than the allowed clock skew, and so presumably came through reconciliation. Such
-    /// records are only announced; otherwise a new node would push everything it learns to all of its neighbours.
+    /// Whether a record was issued longer ago than clock skew can explain, and so presumably came through
+    /// reconciliation. Only its id is forwarded, or a new node would push everything it learns to all neighbours.
     /// </summary>
     public bool IsOldRecord(Record record, Instant now) => record.IssuedMs + Timings.ClockSkewMs < now.UnixMs;
 
@@ -87,7 +87,7 @@ internal sealed class PlumtreeBroadcaster(
         return null;
     }
 
-    /// <summary>Handles a Plumtree graft: sends the requested records, and pushes future ones in full.</summary>
+    /// <summary>Handles a graft, with which a peer requests records by id and makes the link eager.</summary>
     public ProtocolViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
     {
         if (ProtocolViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong)
@@ -98,9 +98,9 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Switches a link to carrying only record ids because it delivered a duplicate, and sends the peer a Plumtree
-    /// prune message. If this side has already switched, the message is repeated after a delay, because messages that
-    /// crossed may have left the two ends in different states.
+    /// Makes a link lazy because it delivered a duplicate, and sends the peer a prune message. On a link that is
+    /// already lazy the message is repeated after a delay, because crossed messages may have left the two ends in
+    /// different states.
     /// </summary>
     public void Prune(Session session, Instant now)
     {
@@ -110,9 +110,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Handles a Plumtree prune message, which switches a link to carrying only record ids. Concurrent broadcasts can
-    /// leave no link that carries full records. In that case, the other link with the lowest latency is switched back
-    /// immediately, before a record is missed.
+    /// Handles a prune message, which makes a link lazy. Concurrent broadcasts can prune every link. The fastest of the
+    /// other links is then made eager immediately, before a record is missed.
     /// </summary>
     public void OnPrune(Session session)
     {
@@ -130,10 +129,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Switches a link to carrying full records (Plumtree's "eager" mode), after the peer delivered a new record or
-    /// asked for full records. If the link carried only ids, also sends a graft message so that the peer switches too.
-    /// Otherwise the peer could still act on an earlier prune message, and the next duplicate could leave this node
-    /// with no link that delivers full records.
+    /// Makes a lazy link eager, and sends a graft so that the peer does the same. Without the graft, the peer could
+    /// still act on an earlier prune, and the next duplicate could leave this node with no eager link.
     /// </summary>
     public void MakeEager(Session session)
     {
@@ -143,8 +140,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Switches all remaining links to pushing full records (Plumtree's "eager" mode) when such a link is lost, instead
-    /// of waiting for a missed record. Redundant links are pruned again on the next broadcast.
+    /// Makes all links eager when an eager one is lost, instead of waiting for a missed record. The next broadcast
+    /// prunes the redundant ones.
     /// </summary>
     public void Reroute()
     {
@@ -205,8 +202,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Announces the id of an old record to a peer. If there are too many such records, schedules a reconciliation for
-    /// after the burst instead.
+    /// Announces a record for which <see cref="IsOldRecord"/> is true. If too many ids are queued or a reconciliation
+    /// is already scheduled, it leaves the record to a reconciliation instead.
     /// </summary>
     private void AnnounceOld(Session session, Record record, Instant now)
     {
@@ -225,6 +222,5 @@ internal sealed class PlumtreeBroadcaster(
             _announceDueMs = Math.Max(now.MonotonicMs, PeriodicSchedule.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
     }
 
-    /// <summary>Returns the round-trip time in milliseconds; unmeasured sessions sort last.</summary>
     private static long GetRttMs(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
 }

@@ -27,7 +27,7 @@ internal sealed class Session(
     public long LastHeardMs { get; set; } = now.MonotonicMs;
     /// <summary>When the stream was last used for anything other than heartbeat pings.</summary>
     public long UsedMs { get; set; } = now.MonotonicMs;
-    /// <summary>When the stream last delivered a new record.</summary>
+    /// <summary>When the peer last sent a record that was new to this node.</summary>
     public long LastDeliveryMs { get; set; } = long.MinValue;
     /// <summary>The latest round-trip time in milliseconds; -1 if unknown.</summary>
     public long RttMs { get; set; } = -1;
@@ -37,10 +37,7 @@ internal sealed class Session(
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = links.Track(field, value); }
-    /// <summary>
-    /// Whether the peer keeps network rules and catalogue entries after their leases expire; false for version 0.1
-    /// peers.
-    /// </summary>
+    /// <summary>Whether the peer keeps expired network rules and catalogue entries; false for version 0.1.</summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>
     /// When the peer was last heard from, and whether it is suspected of being offline. Shared with the failure
@@ -66,8 +63,6 @@ internal sealed class Session(
     public StreamPingState Pings { get; } = new();
     public BroadcastLinkState Tree { get; } = new();
     public PeerReconcileState ReconcileState { get; } = new();
-    /// <summary>
-    /// The renewals (messages that extend a record's expiry time) recently sent on this stream; null for none.
-    /// </summary>
+    /// <summary>The lease renewals recently sent on this stream; null for none.</summary>
     public SentLeaseRenewals? Renewals { get; set; }
 }

@@ -47,8 +47,8 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     public int TriedCount => _tried.Count;
 
     /// <summary>
-    /// Adds an unknown address to the table of untried addresses; returns false if its slot is occupied.
-    /// <paramref name="source"/> is the peer that supplied the address, or null if the address came from its own node.
+    /// Adds an address to the new table; returns false if its slot is occupied. <paramref name="source"/> is the peer
+    /// that supplied the address; if it is null, the address counts as its own source.
     /// </summary>
     public bool Add(T entry, IPAddress? source)
     {
@@ -59,7 +59,9 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         return Put(_new, entry, new AddressBookSlot(false, bucket, ComputeSlot("new", bucket, entry)));
     }
 
-    /// <summary>Moves an address that responded to the tried table, unless a responsive one has its slot.</summary>
+    /// <summary>
+    /// Moves a working address into the tried table, unless its slot there holds another working address.
+    /// </summary>
     public void MarkTried(T entry)
     {
         if (entry.Place is { IsTried: true }) return;

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// Rate-limits records per author and kind. Only accepted records are charged, so forgeries cannot exhaust the budget
-/// of an author or of new nodes. Network rules and catalogue entries are not limited; the network rules control who may
-/// publish both.
+/// Rate-limits records per author and kind, with one further limit shared by all unknown authors. Only accepted records
+/// are charged, so forgeries cannot use up a limit. Network rules and catalogue entries are exempt, because only the
+/// founder and curators can publish them.
 /// </summary>
 internal sealed class AuthorRateLimiter
 {
@@ -17,9 +17,8 @@ internal sealed class AuthorRateLimiter
     private TokenBucket _unknownAuthors;
 
     /// <summary>
-    /// Whether a gossip record, not yet validated, is within its author's rate limit. Records over the limit are
-    /// dropped, and fetched again in a later sync with a peer. <paramref name="known"/> is true if this node has the
-    /// record in which the author describes itself.
+    /// Whether a record, not yet validated, is within the limits. If not, it is dropped and fetched again in a later
+    /// reconciliation. <paramref name="known"/> is true if this node has the author's node record.
     /// </summary>
     public bool Allows(Record record, bool known, GossipRateLimits limits, long nowMs)
     {

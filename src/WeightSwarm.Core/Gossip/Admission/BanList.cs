@@ -32,7 +32,7 @@ public sealed class BanList
         return ban;
     }
 
-    /// <summary>Adds an existing ban, such as one from another list.</summary>
+    /// <summary>Stores a ban as it is, such as one restored after a restart or copied from another list.</summary>
     public void Put(PeerBan ban, long nowMs)
     {
         Prune(nowMs);

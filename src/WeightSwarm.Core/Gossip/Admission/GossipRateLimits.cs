@@ -4,9 +4,9 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// Rate limits for each peer's unrequested traffic and each author's records. Bursts allow for legitimate spikes, such
-/// as a third of the network failing together or a node announcing again the thousands of models it stores. Rates scale
-/// with the timing profile, because faster timers produce more traffic.
+/// Rate limits on what each peer sends unrequested, and on the records that each node signs. Bursts allow for
+/// legitimate spikes, as when a third of the network fails or a node republishes thousands of holdings. Rates scale
+/// with the <see cref="TimingProfile"/>, because faster timers produce more traffic.
 /// </summary>
 internal sealed record GossipRateLimits
 {
@@ -32,27 +32,22 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Announced { get; init; }
     public required TokenBucketRate Requested { get; init; }
     public required TokenBucketRate Reconciled { get; init; }
-    /// <summary>
-    /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
-    /// </summary>
+    /// <summary>Rate limit for reconciling single catalogue shards, of which two nodes may share up to 64.</summary>
     public required TokenBucketRate ReconciledBuckets { get; init; }
     /// <summary>
     /// Rate limit for a peer's requests for model metadata, proofs of possession, reverse connections and tunnels.
     /// </summary>
     public required TokenBucketRate Contents { get; init; }
-    /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
+    /// <summary>Rate limit for frames without a limit of their own, such as pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
     /// <summary>
     /// Limits how often a peer may announce a record and then not send it. Some of this is normal, because the record
     /// may have been superseded.
     /// </summary>
     public required TokenBucketRate Promises { get; init; }
-    /// <summary>
-    /// Rate limit per author for high-volume record kinds, of which an author publishes one for each model, model slice
-    /// or node.
-    /// </summary>
+    /// <summary>Rate limit per author for record kinds that it publishes once per model, slice or node.</summary>
     public required TokenBucketRate WideKind { get; init; }
-    /// <summary>Rate limit per author for low-volume record kinds, such as a node's description of itself.</summary>
+    /// <summary>Rate limit per author for the remaining record kinds, such as its node record.</summary>
     public required TokenBucketRate NarrowKind { get; init; }
     /// <summary>
     /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each

@@ -73,9 +73,7 @@ internal sealed class PeerAdmissionControl(
 
     public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
 
-    /// <summary>
-    /// Selects a peer connection to close so that a new one can be accepted; null if none may be closed.
-    /// </summary>
+    /// <summary>Selects a stream to close so that a new one can be accepted; null if none may be closed.</summary>
     public Session? SelectForEviction()
     {
         var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))
@@ -116,9 +114,7 @@ internal sealed class PeerAdmissionControl(
         session.LastDeliveryMs = now.MonotonicMs;
     }
 
-    /// <summary>
-    /// Whether a peer's reputation score is high enough for it to be a neighbour in the gossip overlay.
-    /// </summary>
+    /// <summary>Whether a peer's score is high enough for it to be a gossip neighbour.</summary>
     public bool MayLink(NodeId peer, Instant now) =>
         _scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Unlinked;
 

@@ -7,7 +7,7 @@ public enum PeerRestrictionLevel
     Normal,
     /// <summary>The peer cannot be a neighbour in the overlay.</summary>
     Unlinked,
-    /// <summary>The peer's pushes and announcements are dropped unread.</summary>
+    /// <summary>The records that the peer sends, and the record ids that it announces, are dropped unread.</summary>
     Ignored,
     /// <summary>The peer's streams are temporarily rejected.</summary>
     Banned,

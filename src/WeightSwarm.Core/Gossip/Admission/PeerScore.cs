@@ -55,7 +55,7 @@ internal sealed class PeerScore
         else _minor = Math.Min(_minor + Point, MaxMinor);
     }
 
-    /// <summary>Restores a negative score that was saved before a restart, counting it as minor violations.</summary>
+    /// <summary>Restores a negative score after a restart, but never one low enough for a ban.</summary>
     public void Restore(int points, long nowMs)
     {
         Decay(nowMs);

@@ -57,7 +57,10 @@ internal sealed class PeerScoreTracker
         return known.Score;
     }
 
-    /// <summary>Evicts peers not seen for a day or, if there are none, those with the best scores.</summary>
+    /// <summary>
+    /// Frees table space by forgetting peers not seen for a day. If there are none, it forgets the best scores, so that
+    /// an attacker cannot flush out a bad one.
+    /// </summary>
     private void Evict(long nowMs)
     {
         var old = _peers.Where(p => nowMs - p.Value.SeenMs > RetentionMs).Select(p => p.Key).ToList();

@@ -18,16 +18,10 @@ internal sealed class SessionRateLimiter
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? GossipRateLimits.BulkFrameBytes : GossipRateLimits.FrameBytes;
 
-    /// <summary>
-    /// Exempts from rate limits the records that this node requested by id. Each may be accompanied by one renewal,
-    /// which extends the record's expiry time.
-    /// </summary>
+    /// <summary>Exempts requested records from the limits, plus one lease renewal that each may depend on.</summary>
     public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
-    /// <summary>
-    /// Exempts the peer's reply to a set reconciliation message from rate limits. The reply consists of records and of
-    /// renewals that extend their expiry times.
-    /// </summary>
+    /// <summary>Exempts as many records, with their lease renewals, as one reconciliation message can elicit.</summary>
     public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>

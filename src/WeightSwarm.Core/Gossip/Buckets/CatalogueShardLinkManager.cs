@@ -6,8 +6,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Maintains three links to other subscribers of each catalogue shard (bucket) that this node subscribes to, in
-/// addition to the six overlay neighbours. A node with very many shards gets only one link for most of them.
+/// Keeps three gossip neighbours among the other subscribers of each catalogue shard that this node subscribes to, in
+/// addition to its six general neighbours. It seeks at most 48 such links, so with many shards each gets fewer.
 /// </summary>
 internal sealed class CatalogueShardLinkManager(
     NodeId self, GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
@@ -16,8 +16,7 @@ internal sealed class CatalogueShardLinkManager(
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
     /// <summary>
-    /// Updates the gossip links to peers that follow the same catalogue shards as this node. Drops links that no shard
-    /// needs, and adds missing ones, starting with the shards that have the fewest.
+    /// Drops links that no shard needs, and adds missing ones, starting with the shards that have the fewest.
     /// </summary>
     /// <returns>Whether links are still missing.</returns>
     public bool Update(Instant now)
@@ -31,10 +30,7 @@ internal sealed class CatalogueShardLinkManager(
         return lacking.Count > 0 && Dial(lacking, now);
     }
 
-    /// <summary>
-    /// Drops the peer links that were kept for individual catalogue shards. Call when the node goes back to following
-    /// the whole catalogue.
-    /// </summary>
+    /// <summary>Drops all links kept for catalogue shards. Call after leaving sharded mode.</summary>
     public void UnlinkAll()
     {
         foreach (var session in sessions.All)
@@ -73,7 +69,7 @@ internal sealed class CatalogueShardLinkManager(
         return isLacking;
     }
 
-    /// <summary>Returns the subscribed catalogue shards (buckets) that have too few peer links, fewest first.</summary>
+    /// <summary>Returns the subscribed catalogue shards that have too few links, fewest first.</summary>
     private List<(int Links, int Bucket)> FindLacking()
     {
         if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Reconciles subsets of the records (scopes) with peers. A sharded node reconciles each of its catalogue shards
-/// (buckets) with other subscribers; an unsharded node answers for whichever scope a peer asks about.
+/// Reconciles subsets of the records (scopes) with peers. A sharded node reconciles each of its catalogue shards with
+/// other subscribers; an unsharded node answers for whichever scope a peer asks about.
 /// </summary>
 internal sealed class CatalogueShardReconciler(
     GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
@@ -20,17 +20,13 @@ internal sealed class CatalogueShardReconciler(
 
     private long _lastRequestMs = long.MinValue;
 
-    /// <summary>
-    /// Monotonic time at which the indexes built for reconciling single catalogue shards can be freed. Each use
-    /// postpones it.
-    /// </summary>
+    /// <summary>Monotonic time at which the per-shard indexes can be freed. Each use postpones it.</summary>
     public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
 
     private TimingProfile Timings => records.Timings;
 
     /// <summary>
-    /// Frees the indexes built for reconciling single catalogue shards once they are unused. A node that follows the
-    /// whole catalogue needs them only to answer peers that follow a part of it.
+    /// Frees the per-shard indexes once they are unused. An unsharded node needs them only for peers.
     /// </summary>
     public void ForgetScopes(Instant now)
     {
@@ -47,10 +43,7 @@ internal sealed class CatalogueShardReconciler(
                 ReconcileBuckets(session, now);
     }
 
-    /// <summary>
-    /// Handles a reconciliation message for a different set of records than the node normally reconciles, such as one
-    /// catalogue shard.
-    /// </summary>
+    /// <summary>Handles a message for any scope but <see cref="AntiEntropy.MainScope"/>, such as one shard.</summary>
     public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         session.UsedMs = now.MonotonicMs;

@@ -4,10 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Buckets;
 
-/// <summary>
-/// Tracks which catalogue shards (buckets) this node and other nodes subscribe to. Other nodes list theirs in their
-/// node records.
-/// </summary>
+/// <summary>Tracks which catalogue shards each node subscribes to, as listed in its node record.</summary>
 internal sealed class CatalogueShardSubscriberTracker(OwnCatalogueShardSubscriptions own, SwarmViewBuilder views)
 {
     public OwnCatalogueShardSubscriptions Own => own;
@@ -17,7 +14,7 @@ internal sealed class CatalogueShardSubscriberTracker(OwnCatalogueShardSubscript
 
     public int GetBucket(Record record) => CatalogueShard.Compute(record, own.Rules.Bits);
 
-    /// <summary>Whether a node wants a catalogue shard's records. True if it is unknown or lists no shards.</summary>
+    /// <summary>Whether a node wants a shard's records. An unknown or unsharded node wants all of them.</summary>
     public bool Wants(NodeId node, int bucket) =>
         bucket == CatalogueShard.None || views.Members.FindBody(node) is not { Buckets.Count: > 0 } body ||
         body.Buckets.Contains((uint)bucket);
@@ -25,7 +22,7 @@ internal sealed class CatalogueShardSubscriberTracker(OwnCatalogueShardSubscript
     public bool IsSubscribed(NodeId node, int bucket) =>
         views.Members.FindBody(node) is not null && Wants(node, bucket);
 
-    /// <summary>Returns the subscribers of each given catalogue shard (bucket), ordered by node id.</summary>
+    /// <summary>Returns the subscribers of each given catalogue shard, ordered by node id.</summary>
     public SortedDictionary<int, List<NodeId>> GetSubscribers(IEnumerable<int> buckets)
     {
         var found = new SortedDictionary<int, List<NodeId>>();

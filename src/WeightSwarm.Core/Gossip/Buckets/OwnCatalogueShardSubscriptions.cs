@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Tracks which shards of the model catalogue this node subscribes to. A new shard is used for decisions ("watched")
-/// only after its records of who stores what have arrived. In a small network the catalogue is not sharded, and the
-/// node subscribes to and watches all of it.
+/// Tracks the catalogue shards that this node subscribes to. A shard is "watched" once its holding records have had
+/// time to arrive; only then does the node count and repair its models' replicas. In a small network the catalogue is
+/// not sharded, and the node watches all of it.
 /// </summary>
 internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShardingRules rules, long startedMs)
 {
@@ -20,9 +20,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     {
         public long SinceMs { get; } = sinceMs;
         public long LastWantedMs { get; set; }
-        /// <summary>
-        /// Whether the shard's records have been synchronised with another node that subscribes to it.
-        /// </summary>
+        /// <summary>Whether the shard has been reconciled with another subscriber.</summary>
         public bool IsReconciled { get; set; } = reconciled;
         public bool Watched { get; set; } = reconciled;
     }
@@ -45,21 +43,18 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
 
     public bool Has(int bucket) => !IsSharded || _buckets.ContainsKey(bucket);
 
-    /// <summary>Whether enough records of a catalogue shard have arrived to assess the models in it.</summary>
+    /// <summary>Whether a shard's records have had time to arrive, so that its replica counts are reliable.</summary>
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
 
-    /// <summary>
-    /// The catalogue shards for which this node has received enough records to make decisions; null if it follows the
-    /// whole catalogue.
-    /// </summary>
+    /// <summary>The shards for which <see cref="IsWatched"/> is true; null for the whole catalogue.</summary>
     public IReadOnlySet<int>? Watched =>
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether this node should start following only some shards of the catalogue. True if the number of live nodes
-    /// exceeds the upper size threshold. Between the lower and upper thresholds, true only if most nodes are already
-    /// sharded and this node has never switched back to the whole catalogue.
+    /// Whether to enter sharded mode, which a node always does above <see cref="CatalogueShardingRules.Above"/>
+    /// members. From <see cref="CatalogueShardingRules.Below"/> members, it also follows a sharded majority, unless it
+    /// has left sharded mode before.
     /// </summary>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
@@ -68,8 +63,8 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;
 
     /// <summary>
-    /// Enters sharded mode and subscribes to the given catalogue shards, most important first. Shards whose records
-    /// have already arrived need no new wait.
+    /// Enters sharded mode and subscribes to the given shards, most important first. They are watched immediately if
+    /// this node already had their records.
     /// </summary>
     public void Shard(IEnumerable<int> wanted, TimingProfile timings, Instant now)
     {
@@ -83,8 +78,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     }
 
     /// <summary>
-    /// Leaves sharded mode. Models in the newly followed catalogue shards are ignored until their records have had time
-    /// to arrive.
+    /// Leaves sharded mode. The other shards become watched once their records have had time to arrive.
     /// </summary>
     public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 
@@ -102,15 +96,13 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
         return added || dropped.Count > 0;
     }
 
-    /// <summary>Records that a catalogue shard (bucket) has been fully reconciled with another subscriber.</summary>
+    /// <summary>Records that a shard has been fully reconciled with another subscriber.</summary>
     public void MarkReconciled(int bucket)
     {
         if (_buckets.TryGetValue(bucket, out var subscription)) subscription.IsReconciled = true;
     }
 
-    /// <summary>
-    /// Marks catalogue shards as usable once their records have had time to arrive; true if any changed.
-    /// </summary>
+    /// <summary>Marks shards as watched once their records have had time to arrive; true if any changed.</summary>
     public bool UpdateWatched(TimingProfile timings, Instant now)
     {
         var changed = false;

@@ -6,15 +6,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Decides whether this node should subscribe to catalogue shards (buckets) that have too few subscribers. A shard
-/// needs twice as many subscribers as the replica target. Each must be online, known long enough to be trusted, and
-/// have space for a model slice. Otherwise a large model or a few departures could leave no node able to take missing
-/// slices. The nodes with space and the lowest hash score for the shard fill the gap. Each node decides for itself,
-/// with approximately the same result.
+/// Finds catalogue shards that need this node as a subscriber. A shard needs twice as many usable subscribers as the
+/// replica target, so that some node can take missing slices even after a few departures or for a large model. A
+/// subscriber is usable if it is online, trusted and has space for a slice. The usable nodes with the lowest
+/// <see cref="CatalogueShard.Score(NodeId, int)"/> fill any gap; each node works this out for itself.
 /// </summary>
 internal static class UndersubscribedShardSelector
 {
-    /// <summary>Returns the undersubscribed catalogue shards (buckets) that this node should join or stay in.</summary>
+    /// <summary>Returns the undersubscribed shards that this node should join or stay in.</summary>
     public static IReadOnlyList<int> SelectBuckets(SwarmView view, OwnCatalogueShardSubscriptions own, Instant now)
     {
         if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];

@@ -28,12 +28,12 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
 
     private long _portSinceMs = long.MinValue;
 
-    /// <summary>The private addresses at which peers on a LAN or overlay have seen this node, oldest first.</summary>
+    /// <summary>The private addresses at which peers on a LAN or VPN have seen this node, oldest first.</summary>
     public ImmutableArray<IPAddress> LanAddresses { get; private set; } = [];
 
     /// <summary>
-    /// The address of a proxy in front of a peer, as in some container setups; null if none was detected. It is
-    /// detected when a peer dialled at a public address reports that this node connected from a private one.
+    /// The private address that a peer on the internet reported for this node; null if none did. It belongs to a proxy
+    /// on the peer's side, as in some container setups.
     /// </summary>
     public IPAddress? ProxyAddress { get; private set; }
 

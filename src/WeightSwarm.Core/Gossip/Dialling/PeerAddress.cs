@@ -7,11 +7,11 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// <summary>How far the node at an address is trusted.</summary>
 internal enum PeerTrustLevel
 {
-    /// <summary>The node is unknown, or is new and not yet trusted.</summary>
+    /// <summary>The node is unknown, or is a new member that is still on probation.</summary>
     None,
-    /// <summary>The address belongs to a known network member that is no longer new and untrusted.</summary>
+    /// <summary>The node is a member and is not on probation.</summary>
     Known,
-    /// <summary>The address responded in a previous run.</summary>
+    /// <summary>This node dialled the address successfully before it last restarted.</summary>
     Reached,
     /// <summary>Before the last restart, the peer was one of this node's longest-connected gossip neighbours.</summary>
     Anchor,

@@ -70,8 +70,8 @@ internal sealed class PeerAddressDirectory(
     }
 
     /// <summary>
-    /// Replaces a node's addresses with those in its new node record. <paramref name="source"/> is the peer that
-    /// delivered the record, or null if it was already stored.
+    /// Replaces a node's addresses with those in its node record. <paramref name="source"/> is the address of the peer
+    /// that delivered the record, or null for a record from local storage.
     /// </summary>
     public void Learn(Record node, IPAddress? source, Instant now)
     {
@@ -137,7 +137,10 @@ internal sealed class PeerAddressDirectory(
         if (!kept || address.IsBogus) Forget(address);
     }
 
-    /// <summary>Records which node answered at an address, so that an invite's address is not redialled.</summary>
+    /// <summary>
+    /// Records which node is at an address, so that it is not dialled again while connected. An invite lists only
+    /// addresses.
+    /// </summary>
     public void OnConnected(IPEndPoint endPoint, NodeId peer)
     {
         if (Find(endPoint) is { } address) SetPeer(address, peer);

@@ -8,10 +8,10 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
-/// Chooses which peers to dial: first the nodes that monitor this node, then potential neighbours. All incoming links
-/// might belong to one attacker, so at least two links go to trusted nodes that this node chose itself. It prefers the
-/// previous run's longest-lived neighbours (anchors), then other peers reached in that run, then any node known long
-/// enough to be trusted. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
+/// Chooses which peers to dial: first the nodes that monitor this node, then candidates for gossip neighbours. All
+/// incoming links might belong to one attacker, so at least two neighbours must be trusted nodes that this node dialled
+/// itself, chosen by highest <see cref="PeerTrustLevel"/>. Where possible, no two neighbours share an IPv4 /16 or IPv6
+/// /32.
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
@@ -19,10 +19,7 @@ internal sealed class PeerDialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>
-    /// The nodes that monitor this node and the count of closed connections, as of the last check that found all those
-    /// nodes connected. The check is skipped until either value changes.
-    /// </summary>
+    /// <summary>Caches that all monitors are connected. Valid until the monitors change or a stream closes.</summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -58,7 +55,7 @@ internal sealed class PeerDialler(
     /// <summary>Returns the monotonic time of the next possible dial.</summary>
     public long GetNextDueMs(Instant now)
     {
-        // All dial slots are busy, and their results will wake the core.
+        // All dial slots are busy, and their results will trigger a tick.
         if (!HasFreeSlot) return long.MaxValue;
         var due = long.MaxValue;
         var wantsAny = overlay.WantsAnyNeighbours;
@@ -88,7 +85,7 @@ internal sealed class PeerDialler(
         return false;
     }
 
-    /// <summary>Chooses the next address to dial for a neighbour; null if there is none.</summary>
+    /// <summary>Chooses an address to dial in order to gain a neighbour; null if there is none.</summary>
     private PeerAddress? Choose(Instant now)
     {
         // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
@@ -103,16 +100,17 @@ internal sealed class PeerDialler(
     }
 
     /// <summary>
-    /// Chooses an address that did not fit in the address book because its slot was taken; it may be the only one that
-    /// works. To limit eclipse attacks, untrusted addresses are tried only while this node has no connections.
+    /// Falls back to addresses that found no free slot in the address book, in case only one of those works. To limit
+    /// eclipse attacks, untrusted addresses are tried only while this node has no connections.
     /// </summary>
     private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
         .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
         .MinBy(a => a.NotBeforeMs);
 
     /// <summary>
-    /// Gives the last free dial slot to a newly learnt address when peers remembered from earlier runs keep failing.
-    /// After years offline most of those are dead, and would crowd out addresses from invites or the DHT.
+    /// Chooses a newly learnt address for the last free dial slot, if addresses saved before the restart fill the
+    /// others and keep failing. After years offline most of those are dead, and would crowd out addresses from invites
+    /// or the DHT.
     /// </summary>
     private PeerAddress? ChooseBesideDeadPeers(Instant now)
     {

@@ -7,17 +7,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Finds records that broadcast missed by reconciling periodically with each neighbour and with a uniformly random
-/// node. The latter also repairs a partitioned overlay. In sharded mode, each catalogue shard is reconciled separately,
-/// outside this class.
+/// Reconciles records periodically, to recover those that broadcasts did not deliver. It does so with each neighbour,
+/// and with a uniformly random node, which also repairs a partitioned overlay. Catalogue shards are left to
+/// <see cref="Buckets.CatalogueShardReconciler"/>.
 /// </summary>
 internal sealed class AntiEntropy(
     GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>
-    /// Ids that tell a peer which records to reconcile. <c>AllScope</c> is all records. <c>GlobalScope</c> is the
-    /// network-wide records, which belong to no catalogue shard.
-    /// </summary>
+    /// <summary>Scope ids, which name the set to reconcile: all records, or those in no catalogue shard.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;
@@ -27,10 +24,7 @@ internal sealed class AntiEntropy(
     private long _catchUpMs = long.MinValue;
     private bool _isCatchingUp;
 
-    /// <summary>
-    /// The set of records reconciled with every peer: all records or, in sharded mode, those that belong to no
-    /// catalogue shard.
-    /// </summary>
+    /// <summary>The id of the scope that this node reconciles with every peer.</summary>
     public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
@@ -51,8 +45,8 @@ internal sealed class AntiEntropy(
     }
 
     /// <summary>
-    /// Reconciles records with a peer, or postpones that while another peer is sending this node the records it missed.
-    /// This avoids receiving them twice. The delay is limited, so no peer can hold up the others for long.
+    /// Reconciles with a peer, unless this node is catching up from another and would receive the same records twice.
+    /// It then retries soon. The wait is limited, so one peer cannot block reconciliation with the others.
     /// </summary>
     public void ReconcileInTurn(Session session, Instant now)
     {
@@ -61,10 +55,7 @@ internal sealed class AntiEntropy(
         else Reconcile(session, now);
     }
 
-    /// <summary>
-    /// Reconciles records with every neighbour now, even if one of them is already sending the records that this node
-    /// missed.
-    /// </summary>
+    /// <summary>Reconciles with every neighbour now, without the wait of <see cref="ReconcileInTurn"/>.</summary>
     public void ReconcileWithAll(Instant now)
     {
         foreach (var session in sessions.All)
@@ -79,10 +70,7 @@ internal sealed class AntiEntropy(
     public void OnOldRecord(Session session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
-    /// <summary>
-    /// Handles a peer's set reconciliation message about <see cref="MainScope"/>: all records or, if this node follows
-    /// only some catalogue shards, the network-wide records.
-    /// </summary>
+    /// <summary>Handles a peer's reconciliation message for <see cref="MainScope"/>.</summary>
     public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.ReconcileState;

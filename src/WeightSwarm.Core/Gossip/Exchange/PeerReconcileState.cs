@@ -4,16 +4,13 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>The reconciliation state for one peer. Times are monotonic.</summary>
+/// <summary>The state of reconciling gossip records with one peer. Times are monotonic.</summary>
 internal sealed class PeerReconcileState
 {
-    /// <summary>
-    /// Synchronises the records that all nodes keep, whichever catalogue shards they subscribe to. Created on first
-    /// use.
-    /// </summary>
+    /// <summary>The reconciler for <see cref="AntiEntropy.MainScope"/>. Created on first use.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
-    /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
+    /// <summary>The state for each catalogue shard; null until one is reconciled.</summary>
     public SortedDictionary<int, CatalogueShardReconcileState>? ByBucket { get; set; }
 
     public long LastMs { get; set; } = long.MinValue;
@@ -25,8 +22,7 @@ internal sealed class PeerReconcileState
     public bool RepeatScheduled { get; set; }
 
     /// <summary>
-    /// When the next reconciliation began to wait for another peer's reconciliation to finish;
-    /// <see cref="long.MaxValue"/> if it is not waiting.
+    /// When this peer started waiting for its turn; <see cref="long.MaxValue"/> if it is not waiting.
     /// </summary>
     public long WaitingSinceMs { get; set; } = long.MaxValue;
 
@@ -43,7 +39,6 @@ internal sealed class PeerReconcileState
         }
     }
 
-    /// <summary>Returns the reconciliation state for a catalogue shard (bucket), creating it if necessary.</summary>
     public CatalogueShardReconcileState GetBucket(int bucket)
     {
         ByBucket ??= [];
@@ -53,16 +48,13 @@ internal sealed class PeerReconcileState
     }
 
     /// <summary>
-    /// Schedules another record sync with this peer soon. A newly connected peer is sent new records only once it
-    /// becomes a gossip neighbour, so records can be missed between the first sync and that moment.
+    /// Schedules another reconciliation soon. A peer receives broadcasts only once it is a neighbour, so it can miss
+    /// records between its first reconciliation and that moment.
     /// </summary>
     public void RepeatSoon(TimingProfile timings, Instant now) =>
         (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);
 
-    /// <summary>
-    /// Records when the next sync with this peer began waiting for a sync with another peer to finish. Does nothing if
-    /// it is already waiting.
-    /// </summary>
+    /// <summary>Marks this peer as waiting for its turn to reconcile, unless it already is.</summary>
     public void Wait(Instant now)
     {
         if (WaitingSinceMs == long.MaxValue) WaitingSinceMs = now.MonotonicMs;
@@ -71,14 +63,14 @@ internal sealed class PeerReconcileState
     public void Start(Instant now) =>
         (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, long.MaxValue);
 
-    /// <summary>Discards all reconcilers, so that reconciliation starts from scratch.</summary>
+    /// <summary>Discards the state of every scope, so that reconciliation with this peer starts from scratch.</summary>
     public void Reset() => (Reconciler, ByBucket) = (null, null);
 }
 
-/// <summary>The state of reconciling one catalogue shard (bucket) with one peer.</summary>
+/// <summary>The state of reconciling one catalogue shard with one peer.</summary>
 internal sealed class CatalogueShardReconcileState
 {
-    /// <summary>The shard's reconciler; null until this node first starts a reconciliation.</summary>
+    /// <summary>Created when this node first starts to reconcile the shard.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>Monotonic time of the last reconciliation.</summary>

@@ -25,9 +25,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         }
     }
 
-    /// <summary>
-    /// Clears the list of record renewals sent to a peer. Called once all the records that it requested have been sent.
-    /// </summary>
+    /// <summary>Forgets which lease renewals a peer was sent, so that the next exchange sends them again.</summary>
     public static void ResetSentRenewals(Session session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
@@ -63,8 +61,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
     }
 
     /// <summary>
-    /// Whether a renewal record that the peer requests can be skipped, because it was already sent along with the
-    /// records whose expiry it extends. True only for the first request.
+    /// Whether a renewal can be skipped because it was just sent ahead of its records. True only once.
     /// </summary>
     private static bool WasSentAhead(Session session, Record renewal)
     {

@@ -1,14 +1,14 @@
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>The lease renewals that <see cref="RecordSender"/> has recently pushed on one stream.</summary>
+/// <summary>The lease renewals (records that extend other records' lifetimes) recently sent on one stream.</summary>
 internal sealed class SentLeaseRenewals(long sinceMs)
 {
-    /// <summary>Monotonic time at which this object started tracking the lease renewals sent to the peer.</summary>
+    /// <summary>Monotonic time at which the first of them was sent.</summary>
     public long SinceMs { get; } = sinceMs;
 
     /// <summary>
-    /// The short ids of renewal records that were sent to the peer unrequested, before the records whose expiry they
-    /// extend. The value is true until the peer requests that renewal.
+    /// The short ids of the renewals that were sent ahead of the records they extend. A value of true means that the
+    /// next request for that renewal is skipped as a duplicate.
     /// </summary>
     public SortedDictionary<ulong, bool> SentAhead { get; } = [];
 }

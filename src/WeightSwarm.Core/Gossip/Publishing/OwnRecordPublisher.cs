@@ -37,10 +37,7 @@ internal sealed class OwnRecordPublisher(
     /// <summary>Republishes an earlier record's content with the current time.</summary>
     public void Republish(Record record) => Publish(author.Reissue(record, time.Now, TrustsClock));
 
-    /// <summary>
-    /// Advances this node's sequence number past one of its own records that came back from the network and is newer
-    /// than any stored locally.
-    /// </summary>
+    /// <inheritdoc cref="RecordSigner.JumpAbove"/>
     public void JumpAbove(Record record) => author.JumpAbove(record);
 
     /// <summary>Finds this node's live record of a kind and subject; null if there is none.</summary>
@@ -48,8 +45,8 @@ internal sealed class OwnRecordPublisher(
         records.Find(RecordKey.Create(author.Id, kind, subject));
 
     /// <summary>
-    /// Returns the remaining lifetime of the record being replaced. The new record must last as long, or a node that
-    /// still had the old one could reintroduce it after the new one expired.
+    /// Returns the remaining lifetime of this node's current record with this kind and subject. If its replacement
+    /// expired first, a peer that missed the replacement could spread the old record again.
     /// </summary>
     private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
         ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;

@@ -21,7 +21,7 @@ internal sealed class SwarmViewUpdater(
 
     public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
 
-    /// <summary>Removes the records outside the given catalogue shards (buckets).</summary>
+    /// <summary>Removes the records outside the given catalogue shards.</summary>
     public void Restrict(SubscribedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
     public void OnRemoved(Record record, Instant now)
