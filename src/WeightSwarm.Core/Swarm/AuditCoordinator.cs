@@ -10,9 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class AuditCoordinator(SwarmComponents parts)
 {
-    /// <summary>
-    /// When this node must next challenge a peer to prove that it stores a replica, on the monotonic clock.
-    /// </summary>
+    /// <summary>Monotonic time of the next audit or timed challenge.</summary>
     public long NextDueMs => Math.Min(parts.Audits.NextDueMs, parts.Timed.NextDueMs);
 
     /// <summary>

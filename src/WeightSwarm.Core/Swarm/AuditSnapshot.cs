@@ -17,10 +17,8 @@ public sealed class AuditSnapshot
 
     /// <summary>
     /// Copies the audit results for one model, or for all models if it is null. Call it on the thread that runs the
-    /// <see cref="SwarmCore"/>.
+    /// <see cref="SwarmCore"/>, which must have received the network rules.
     /// </summary>
-    /// <param name="core">The core, which must have received the network rules.</param>
-    /// <param name="model">The model's id, or null.</param>
     public AuditSnapshot(SwarmCore core, Hash256? model)
     {
         (_view, _now) = (core.View!, core.Now);

@@ -12,9 +12,9 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Manages this node's subscriptions to catalogue shards. In a network of more than
-/// <see cref="CatalogueShardingRules.Above"/> nodes, each node subscribes only to the shards of the models relevant to
-/// it, plus one assigned shard. Smaller networks are not sharded.
+/// Manages this node's subscriptions to catalogue shards. In a large network (see
+/// <see cref="CatalogueShardingRules"/>), a node subscribes only to one assigned shard, to those of the models that it
+/// stores or wants, and to those that have too few subscribers.
 /// </summary>
 internal sealed class CatalogueShardSubscriptionManager(
     NodeId self, OwnCatalogueShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
@@ -26,20 +26,22 @@ internal sealed class CatalogueShardSubscriptionManager(
     private IReadOnlyList<int> _underserved = [];
     private long _underservedCheckedMs;
 
-    /// <summary>Time (monotonic) of the next update, or <see cref="long.MaxValue"/> for never.</summary>
+    /// <summary>Monotonic time at which to review the subscriptions; <see cref="long.MaxValue"/> for never.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
+    /// <summary>The catalogue shards that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Own => subscriptions.IsSharded ? [.. subscriptions.Own] : null;
 
     private TimingProfile Timings => records.Timings;
 
     public int GetBucket(Hash256 model) => CatalogueShard.Compute(model, subscriptions.Rules.Bits);
 
-    /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
+    /// <summary>Sets the models that the user is waiting for, whose holders this node must learn.</summary>
     public void SetWantedModels(ImmutableSortedSet<Hash256> models) => _wanted = models;
 
-    /// <summary>Schedules an update for the next tick if an input may change which models are relevant.</summary>
+    /// <summary>
+    /// Reviews the subscriptions on the next tick if an input may change the stored or wanted models.
+    /// </summary>
     public void OnInput(CoreInput input, Instant now)
     {
         if (subscriptions.IsSharded
@@ -57,7 +59,7 @@ internal sealed class CatalogueShardSubscriptionManager(
             return "this node has only just started to track this model and does not know yet who holds it";
         var others = views.Members.Nodes.Values.Count(n => n.Buckets.Count == 0 || n.Buckets.Contains((uint)bucket));
         return "tracked by other nodes: the network is too large for every node to track every model, and this " +
-            $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
+            $"model is in catalogue shard {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
     }
 
     /// <summary>Subscribes to the catalogue shards this node needs and connects to their other subscribers.</summary>
@@ -79,15 +81,15 @@ internal sealed class CatalogueShardSubscriptionManager(
     }
 
     /// <summary>
-    /// Returns the catalogue shards (buckets) to subscribe to, by priority: those of models that this node holds, those
-    /// of models that it must keep, then those with too few nodes able to store replicas.
+    /// Returns the shards to subscribe to, by priority: for stored or pinned models, for models that the user is
+    /// waiting for, then those with too few subscribers.
     /// </summary>
     private IEnumerable<int> GetWantedBuckets() =>
         replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
 
     /// <summary>
-    /// Finds the catalogue shards (buckets) that have too few subscribers able to store replicas. Does nothing just
-    /// after startup, when other nodes' subscriptions may not be known yet.
+    /// Finds the shards with too few subscribers able to store replicas. Does nothing just after startup, when other
+    /// nodes' subscriptions may not be known yet.
     /// </summary>
     private void FindUnderservedBuckets(Instant now)
     {

@@ -7,8 +7,8 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// Detects another node running with this node's key, as after cloning a machine or copying a state folder. Each of the
-/// two mistakes the other's records for its own, although their disks differ. They also displace each other's streams,
-/// so neither can reliably tell which peers are down.
+/// two mistakes the other's records for its own, although their disks differ. Peers keep only one stream per key, so
+/// the two also disconnect each other, and neither can reliably tell which peers are down.
 /// </summary>
 internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, StateMachineClock time)
 {
@@ -30,7 +30,7 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
 
     private TimingProfile Timings => records.Timings;
 
-    /// <summary>Whether another node was seen using this node's key within the last record lifetime.</summary>
+    /// <summary>Whether a clone was seen within the last <see cref="TimingProfile.LeaseTtlMs"/>.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
 
     /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
@@ -39,15 +39,14 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
             "neither accepts new parts"
         : null;
 
-    /// <summary>Checks whether two different records signed with this node's key share a sequence number.</summary>
     public void Update(Instant now)
     {
         if (MayBeCloned) _seenMs = now.MonotonicMs;
     }
 
     /// <summary>
-    /// Handles a record signed with this node's key that this process did not create. If it predates startup, it is
-    /// this node's own, as after restoring a backup. Otherwise another node is using the key.
+    /// Handles a record that has this node's key but that this process did not create. A record issued before startup
+    /// is from an earlier run, as after restoring a backup. A later one reveals a clone.
     /// </summary>
     public void OnUnknownOwnRecord(Record own, Instant now)
     {
@@ -55,14 +54,13 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
     }
 
     /// <summary>
-    /// Declares that this node may have signed records dated up to the given time. When peers send such records back,
-    /// they are not taken as evidence that another node is using this node's key.
+    /// Treats records with this node's key that are dated up to the given time as its own, not a clone's.
     /// </summary>
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
     /// <summary>
-    /// Called when peers agree with this node's clock. They cannot then be storing old records of this node that are
-    /// dated far in the future, so clone detection stops excusing such records (see <see cref="AllowUntil"/>).
+    /// Cancels any <see cref="AllowUntil"/> far in the future. Peers that share this node's time would have rejected
+    /// such records, so a new one must come from a clone.
     /// </summary>
     public void OnClockConfirmed(Instant now) =>
         _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);

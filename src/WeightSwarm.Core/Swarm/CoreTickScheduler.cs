@@ -13,7 +13,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         None,
         /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
         Recheck,
-        /// <summary>A full tick must run to find out which work is due.</summary>
+        /// <summary>The due times are unknown until a tick has run.</summary>
         Tick,
     }
 
@@ -24,7 +24,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     /// <summary>Time (monotonic) at which the next tick is needed.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    /// <summary>Recomputes <see cref="NextMs"/> and returns whether a tick would do anything now.</summary>
+    /// <summary>Recomputes <see cref="NextMs"/> and returns whether that time has come.</summary>
     public bool IsDue(Instant now)
     {
         if (_nonGossipDueMs <= now.MonotonicMs && _need != TickUrgency.Tick)
@@ -35,9 +35,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Notes that a new gossip record may make periodic work due sooner. Most records force a timer tick. A peer's
-    /// record of what it stores, fetches or has audited only causes the due times to be rechecked, in case it changes
-    /// the replication plan.
+    /// Notes that a new record may make periodic work due sooner. Most records force a tick. For a peer's holding,
+    /// fetch claim or audit report, it is enough to recheck the due times.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -48,9 +47,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the time of the next timer tick after the protocol state machine has handled an input. Most inputs may
-    /// move it earlier. The exception is a received frame that only postpones work, without closing a stream or
-    /// bringing a peer back online.
+    /// Updates <see cref="NextMs"/> after an input. Most inputs may move it earlier. Routine frames such as pings can
+    /// only postpone timeouts, so they leave it alone unless they close a stream or bring a peer back online.
     /// </summary>
     public void OnInputHandled(CoreInput input, Instant now)
     {
@@ -82,9 +80,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         : TickUrgency.Tick;
 
     /// <summary>
-    /// Whether a set reconciliation message may trigger another round soon. This happens if the message is deferred
-    /// because this node is busy, if a long exchange ends with differences left, or if all records are compared with a
-    /// node that follows only some catalogue shards.
+    /// Whether the input is a reconciliation message that may have made another reconciliation due soon. That happens
+    /// when one is deferred or runs out of rounds, or when either node is in sharded mode.
     /// </summary>
     private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Gossip;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Provides gossip with membership information from the node records.</summary>
+/// <summary>Implements the gossip layer's membership queries, using the node records.</summary>
 internal sealed class GossipMembershipProvider(
     NodeId self, MemberTable members, FailureDetector watch, StateMachineClock time)
     : IMembershipQueries

@@ -7,13 +7,15 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
+/// <summary>Passes records from peers and from the database to the components that depend on them.</summary>
 internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErrorRecovery clock)
 {
-    // Stored curator entries on a node whose charter was dropped by a 0.1 daemon when its lease expired.
+    // Stored catalogue entries that cannot be authorised yet, because a 0.1 daemon deleted the expired network rules.
     private readonly List<Record> _awaitingCharter = [];
 
     /// <summary>Applies a new record from a peer.</summary>
-    /// <returns>Whether this node must republish all its records, because the network has newer ones from it.</returns>
+    /// <returns>Whether this node must republish all its records, because this one has its key but was not created by
+    /// this process.</returns>
     public bool Apply(NewlyAcceptedRecord received, Instant now)
     {
         var record = received.Record;
@@ -79,10 +81,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>
-    /// Handles a record that extends the lifetime of a peer's earlier records. If these include the peer's description
-    /// of itself, that description is processed as if it had just arrived.
-    /// </summary>
+    /// <summary>Handles a lease renewal. If it lists its author's node record, that record is applied again.</summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -121,9 +120,8 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     }
 
     /// <summary>
-    /// Whether a report that a node is down is outdated, because the node described itself in a record just afterwards.
-    /// That record must be at most half a ping interval newer than the report. A larger gap suggests a wrong clock, so
-    /// the report remains valid.
+    /// Whether the subject of a down report refuted it, by publishing a node record within half a ping interval. A node
+    /// record dated later than that may come from a fast clock and really predate the report, so it does not count.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&

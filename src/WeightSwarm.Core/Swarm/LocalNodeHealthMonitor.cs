@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// Decides whether this node can trust its view of the network. The view is unreliable just after startup or system
-/// sleep, and while the node's own health is degraded.
+/// sleep, and while the node is too slow or hears from too few peers (see <see cref="LocalNodeHealthScore"/>).
 /// </summary>
 internal sealed class LocalNodeHealthMonitor(
     GossipRecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
@@ -21,7 +21,7 @@ internal sealed class LocalNodeHealthMonitor(
     /// </summary>
     public bool HasRecovered { get; set; }
 
-    /// <summary>Whether too few of the monitored peers are responding. Any incoming frame may change this.</summary>
+    /// <inheritdoc cref="LocalNodeHealthScore.IsIsolated"/>
     public bool HearsTooFew => _health.IsIsolated;
 
     /// <summary>
@@ -47,8 +47,8 @@ internal sealed class LocalNodeHealthMonitor(
     public bool IsDegraded(Instant now) => GetHealth(now) >= LocalNodeHealthScore.DegradedScore;
 
     public string? ExplainDegraded(Instant now) => !IsDegraded(now) ? null
-        : $"this node is degraded (local health score {GetHealth(now)} of 8) because {_health.Reason}: it reports no " +
-            "peer as offline, accepts no new parts and releases none";
+        : $"this node is degraded (level {GetHealth(now)} of 8) because {_health.Reason}; until it recovers, it " +
+            "does not fetch or delete parts, or report peers as offline";
 
     /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);

@@ -82,8 +82,8 @@ internal sealed class NodeRecordPublisher(
     }
 
     /// <summary>
-    /// Returns the published record that describes this node. If it is missing or stale, returns null and schedules a
-    /// new one. A record from before the last restart becomes stale once the node's current details are known.
+    /// Returns this node's published node record. If it is missing or stale, returns null and schedules a new one. A
+    /// record from before the restart is stale once <see cref="SetDescription"/> has been called.
     /// </summary>
     public Record? GetCurrentRecord()
     {

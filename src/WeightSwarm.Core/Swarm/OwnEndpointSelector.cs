@@ -11,9 +11,9 @@ using OwnEndpoint = (System.Net.IPAddress Ip, int GossipPort, int TorrentPort);
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Selects the endpoints to publish in this node's record. Each address family's internet address comes first: the
-/// node's own public address, or else the one that peers observe. Private addresses follow only if a peer can use them,
-/// because older daemons treat all nodes that list the same private subnet as one failure domain.
+/// Selects the endpoints to publish in the node record. For each address family, the node's own public address comes
+/// first; behind NAT, the address at which peers see it is used instead. Private addresses follow only if a peer can
+/// use them, because older daemons would put unrelated nodes with the same private subnet into one failure domain.
 /// </summary>
 internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker reachability, MemberTable members)
 {

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Limits how often events may run the replication planner, to bound its CPU use. The protocol code is deterministic
-/// and cannot time itself, so a run's cost is estimated from its size. The unit costs are rounded up from
-/// <c>tests/bench planner</c>.
+/// Limits the rate of extra planner passes, to bound their CPU use. Deterministic code cannot time itself, so a pass's
+/// cost is estimated from its numbers of slices, deficits and nodes. The constants are measurements from <c>tests/bench
+/// planner</c>, rounded up.
 /// </summary>
 internal static class PlannerPassCost
 {

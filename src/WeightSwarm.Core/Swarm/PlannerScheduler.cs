@@ -10,9 +10,9 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Decides when to run the planner and the logic that deletes replicas. A plan depends only on the network view, the
-/// local state and the time, so it is not recomputed until one of them could change it. Besides the regular
-/// passes, an event that lets this node start a fetch causes one as soon as <see cref="PlannerPassCost"/> allows.
+/// Decides when to run the replication planner and advance replica deletions. A regular pass is skipped unless the
+/// network view, the local state or the time could change the plan. An event that may allow a new fetch triggers an
+/// extra pass as soon as <see cref="PlannerPassCost"/> allows.
 /// </summary>
 internal sealed class PlannerScheduler(SwarmComponents parts)
 {
@@ -41,10 +41,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.WantedModelsChanged
         or CoreInput.TimedChallengeEnded or CoreInput.FetchProgressChallengeEnded or CoreInput.UpstreamChecked);
 
-    /// <summary>
-    /// Runs the replication planner early if a gossip record may announce a new model, or a replica of a model slice
-    /// that had none.
-    /// </summary>
+    /// <summary>Requests an extra pass if a record may add a model, or a source for a slice that had none.</summary>
     public void OnRecord(Record record)
     {
         if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;
@@ -81,11 +78,11 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         var health = parts.Replication.Health;
         return new ReplicaDeletionConditions(
             BlockedReason: parts.Trust.IsRecovering(now) ? "just started: still discovering peers"
-                : parts.Replication.CircuitBreakerOpen ? "the circuit breaker for mass outages is open"
+                : parts.Replication.CircuitBreakerOpen ? "many nodes went offline together"
                 : health >= LocalNodeHealthScore.DegradedScore
-                    ? $"this node is degraded (local health score {health} of 8)"
+                    ? $"this node is overloaded or poorly connected (level {health} of 8)"
                 : parts.Clones.IsCloned(now) ? "another node is using this node's key"
-                : clock is not null ? $"releases are suspended: {clock}"
+                : clock is not null ? $"deleting copies is suspended: {clock}"
                 : null,
             ClockSuspect: clock is not null,
             MonitorsUnreachable: 2 * reached < monitors.Count,

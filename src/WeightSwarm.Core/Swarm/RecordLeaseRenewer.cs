@@ -28,10 +28,7 @@ internal sealed class RecordLeaseRenewer(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>
-    /// Forces this node to publish a new renewal, which extends the lifetime of its records, on the next tick. Does
-    /// nothing unless there is an earlier renewal to replace.
-    /// </summary>
+    /// <summary>Republishes this node's renewal records on the next tick, if it has any.</summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
 

@@ -26,8 +26,8 @@ internal sealed class StartupFetchGate(
     public bool IsSearchPending { get; set; }
 
     /// <summary>
-    /// Whether a recently started node may start fetching replicas. After a wall clock jump, as after system sleep, its
-    /// peer connections may be dead. It then waits out the whole startup delay, even if it has synchronised.
+    /// Whether this node may start fetches. If the wall clock has jumped, as after system sleep, its streams may be
+    /// dead, so it waits for the quiet period to end even if it has reconciled.
     /// </summary>
     public bool IsOpen(Instant now) => trust.HasRecovered
         && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && clocks.JumpedMs is null);

@@ -209,7 +209,10 @@ public sealed class SwarmCore
 
     // The remaining members are read-only queries for the driver and for display.
 
-    /// <summary>The network view, local slices, pins and plan, for use on any thread. No data is copied.</summary>
+    /// <summary>
+    /// The current <see cref="View"/>, <see cref="Held"/>, <see cref="Pinned"/> and <see cref="Plan"/>, for use on any
+    /// thread. No data is copied.
+    /// </summary>
     public SwarmSnapshot Snapshot => new(View, Held, Pinned, Plan);
 
     /// <summary>This node's id.</summary>
@@ -226,26 +229,23 @@ public sealed class SwarmCore
     public ReplicationPlan Plan => _parts.Replication.Plan;
 
     /// <summary>
-    /// The monotonic time at which this state machine needs its next <see cref="CoreInput.Tick"/>. The caller reads it
-    /// after every input, and ticks at that time rounded up to a multiple of <see cref="TimingProfile.TickMs"/>.
-    /// Earlier ticks do nothing. A change of the wall clock cannot be foreseen: it is detected at the next input, at
-    /// the latest when a peer is next pinged.
+    /// The monotonic time of the next <see cref="CoreInput.Tick"/> that is needed. Read it after every input, and tick
+    /// at that time rounded up to a multiple of <see cref="TimingProfile.TickMs"/>. Earlier ticks do nothing. A jump of
+    /// the wall clock goes unnoticed until the next input, which is at most one ping period away while there are peers.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
 
     /// <summary>
-    /// Time (monotonic) at which to deliver a <see cref="CoreInput.BroadcastDue"/>, or <see cref="long.MaxValue"/> for
-    /// never. Deliver it on time rather than at the next tick, because the delay adds up at every hop. A later tick
-    /// does the same work.
+    /// The monotonic time at which to deliver a <see cref="CoreInput.BroadcastDue"/>; <see cref="long.MaxValue"/> for
+    /// never. The next tick would also do that work, but waiting for it delays a broadcast at every hop.
     /// </summary>
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
 
     /// <summary>
-    /// Whether a tick would do anything now. Also moves <see cref="NextWakeMs"/> later if incoming frames have
-    /// postponed the pending work; for example, a ping from a peer delays the next ping to that peer. Calling this is
-    /// optional.
+    /// Whether a tick is due at <paramref name="now"/>, which must not precede the last input. Also moves
+    /// <see cref="NextWakeMs"/> later if frames have postponed the pending work, as a peer's ping postpones the next
+    /// ping to that peer. Calling this is optional.
     /// </summary>
-    /// <param name="now">The current time, not earlier than that of the last input.</param>
     public bool IsDue(Instant now) => _wake.IsDue(now);
 
     /// <summary>The model slices that this node stores, by model id.</summary>
@@ -253,7 +253,7 @@ public sealed class SwarmCore
     /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
     /// <summary>
-    /// Returns how many bytes of the read cache can be evicted, are in use, or must be kept. Model slices that
+    /// Returns how many bytes of the reader cache can be evicted, are in use, or must be kept. Slices that
     /// <paramref name="read"/> needs are not counted.
     /// </summary>
     public CacheSpaceBreakdown GetCacheRoom(SliceReadRequest read) =>
@@ -264,7 +264,7 @@ public sealed class SwarmCore
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
     /// <summary>The status of each pending deletion of a local replica.</summary>
     public ImmutableArray<ReplicaDeletionStatus> Releases => _parts.Releases.GetStatuses(View, Now);
-    /// <summary>Returns when this node announced that it will delete a model slice, in Unix ms, or 0.</summary>
+    /// <summary>Returns the Unix time at which this node announced a pending deletion of a slice, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
     /// <summary>All unexpired records known to this node. Sorts them on every call.</summary>
@@ -334,9 +334,9 @@ public sealed class SwarmCore
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _parts.Gossip.Admission.Violations;
 
-    /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
+    /// <summary>The catalogue shards that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
-    /// <summary>Returns the catalogue shard (bucket) that a model belongs to.</summary>
+    /// <summary>Returns the catalogue shard that a model belongs to.</summary>
     public int GetBucket(Hash256 model) => _parts.Buckets.GetBucket(model);
     /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
     public string? ExplainUntracked(Hash256 model) => _parts.Buckets.ExplainUntracked(model);
@@ -344,7 +344,7 @@ public sealed class SwarmCore
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
     /// <summary>
-    /// Explains why this node is currently too slow or poorly connected to assess other nodes; null if it is healthy.
+    /// Explains why this node is too slow or poorly connected to assess others; null if it is healthy.
     /// </summary>
     public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock may be wrong; null if there is no sign of that.</summary>
@@ -361,15 +361,15 @@ public sealed class SwarmCore
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
-    /// <summary>Whether this node has synchronised after startup but has yet to scan its disks for replicas.</summary>
+    /// <summary>Whether fetches wait only for the search for replicas on disk that follows startup.</summary>
     public bool AwaitsFolderSearch =>
         _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Trust.IsQuiet(Now);
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
-    /// Whether this node's clock and records are current enough for it to sign records automatically. Peers must agree
-    /// with its clock, and it must have synchronised with at least one. Two ping intervals must also have passed, so
-    /// that other peers could dispute the clock or send missed records.
+    /// Whether this node is up to date enough to re-sign records unattended. That requires peers to confirm its clock,
+    /// and a completed reconciliation. Two ping intervals must have passed since then and since any clock jump, so that
+    /// other peers had time to dispute the clock or send missed records.
     /// </summary>
     public bool IsCaughtUp
     {
@@ -381,8 +381,8 @@ public sealed class SwarmCore
         }
     }
     /// <summary>
-    /// A warning that another node is using this node's key; null if none is. After the last sign of that node, the
-    /// warning remains for the lifetime of a node's gossip records.
+    /// A warning that another node is using this node's key, or null. It lasts for
+    /// <see cref="TimingProfile.LeaseTtlMs"/> after that node was last seen.
     /// </summary>
     public string? CloneReason => _parts.Clones.DescribeClone(Now);
 

@@ -12,12 +12,12 @@ public sealed record SwarmCoreDependencies(
     NetworkId Network, ISigner Signer, ISignatureVerifier Verifier, ISequenceNumberSource Sequence, ulong Seed,
     ReadOnlyMemory<byte> Secret)
 {
-    /// <summary>Records already parsed and verified by other nodes in this process, or null for no cache.</summary>
+    /// <summary>A cache that lets simulated nodes in one process verify each record only once; null for none.</summary>
     public IVerifiedRecordCache? Known { get; init; }
 
     /// <summary>
-    /// Whether all peers are trusted and run in this process, as in a simulation. Reconciliation then uses sums as
-    /// fingerprints, which an attacker could forge. Must be the same on all peers.
+    /// Whether all peers run in this process, as in a simulation. Reconciliation then fingerprints records by summing
+    /// their ids, which is fast but forgeable. Must be the same on all peers.
     /// </summary>
     public bool TrustsPeers { get; init; }
 

@@ -14,7 +14,7 @@ internal sealed class SwarmViewProvider(SwarmViewBuilder views, LivenessState li
     private SwarmView? _view;
     private long _liveness = -1;
 
-    /// <summary>Returns the current view of the network. The charter (network rules) must have been received.</summary>
+    /// <summary>Returns the current view of the network. The network rules must have been received.</summary>
     public SwarmView Get()
     {
         if (_view?.Version == views.Version && _liveness == liveness.Version) return _view;

@@ -15,7 +15,7 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
 
     /// <summary>
     /// Returns how far the wall clock is behind the timestamps of stored records. Returns 0 if it is not behind, if
-    /// peers confirm that the clock is right, or once a day has passed.
+    /// peers confirm it, or if the node has been running for more than a day.
     /// </summary>
     public long GetBehindMs(Instant now) =>
         _newestStoredMs - now.UnixMs > parts.Records.ClockSkewMs && now.MonotonicMs - _startedMs < ReportBehindForMs
@@ -47,7 +47,8 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
     }
 
     /// <summary>
-    /// Repairs this node's records, if necessary, after learning how its clock compares with its peers' clocks.
+    /// Compares the clock with the peers' clocks. Rewinds a sequence number that a wrong clock left in the future, and
+    /// republishes records that peers may have rejected for their dates.
     /// </summary>
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Recover(Instant now)
@@ -82,7 +83,7 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
 
     /// <summary>
     /// Republishes this node's records after a clock error, since peers may have rejected them. A record dated in the
-    /// future is removed and replaced in one step, so that a peer cannot fill the gap with an older version.
+    /// future is replaced as soon as it is removed; otherwise a peer could send back an older version in between.
     /// </summary>
     private void Republish(Instant now)
     {

@@ -51,8 +51,7 @@ internal sealed class FailureDetector(
     public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
 
     /// <summary>
-    /// Restores this node's report, from before a restart, that another node is up or down. The report can then be
-    /// renewed or withdrawn.
+    /// Restores an up or down report published before a restart, so that it can be renewed or withdrawn.
     /// </summary>
     public void Restore(NodeId subject, bool down) =>
         (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
@@ -116,8 +115,8 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Recomputes when this node must next report a monitored node as up or down, in monotonic time. Frames received
-    /// since the last tick postpone that time. Returns the current time if a monitored node has stopped responding.
+    /// Returns the monotonic time at which <see cref="Update"/> is next due, allowing for frames received since the
+    /// last tick. Returns the current time if a monitored node has stopped responding.
     /// </summary>
     public long RefreshDueMs(TimingProfile timings, Instant now)
     {
@@ -127,8 +126,8 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Returns the monotonic time at which this node must next report a monitored node as up or down, assuming that no
-    /// more frames arrive. Call after a tick.
+    /// Returns the monotonic time at which <see cref="Update"/> is next due if no more frames arrive. Call after a
+    /// tick.
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, Instant now) => _dueMs = FindDueMs(timings, now);
 

@@ -28,7 +28,7 @@ internal static class LivenessMonitorSelector
         }
     }
 
-    /// <summary>Selects the members that monitor the given node, highest rendezvous score first.</summary>
+    /// <summary>Selects the members that monitor the given node, best (lowest) rendezvous score first.</summary>
     public static IReadOnlyList<NodeId> Select(NodeId subject, IEnumerable<NodeId> members) =>
         Select(subject, CollectionsMarshal.AsSpan(members.Select(m => new Member(m)).ToList()));
 

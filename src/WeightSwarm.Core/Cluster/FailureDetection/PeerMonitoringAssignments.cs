@@ -5,8 +5,8 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// The nodes whose liveness this node monitors. Updated incrementally when a node joins: the newcomer may take over
-/// some of them, or become one of them. Only a departure requires a full rebuild.
+/// The nodes whose liveness this node monitors. When a node joins, the set is updated incrementally: this node may
+/// start to monitor the newcomer, or be displaced by it as a monitor. A departure requires a full rebuild.
 /// </summary>
 internal sealed class PeerMonitoringAssignments(NodeId self)
 {
@@ -21,7 +21,7 @@ internal sealed class PeerMonitoringAssignments(NodeId self)
 
     public bool Contains(NodeId subject) => _ahead.ContainsKey(subject);
 
-    /// <summary>Returns the nodes assigned to monitor the given node, highest rendezvous score first.</summary>
+    /// <summary>Returns the nodes assigned to monitor the given node, best rendezvous score first.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
         LivenessMonitorSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
 

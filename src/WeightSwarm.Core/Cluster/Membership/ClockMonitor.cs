@@ -7,8 +7,8 @@ namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
 /// Decides whether this node can trust its wall clock. Replica deletions are ordered and timed by wall clock, so a node
-/// deletes nothing if its clock has recently jumped or differs from its peers'. Peers report their time in every pong,
-/// and the majority decides, so one lying peer has no effect.
+/// deletes nothing if its clock has recently jumped or differs from its peers'. Peers report their time in every ping
+/// and pong, and the majority decides, so one lying peer has no effect.
 /// </summary>
 internal sealed class ClockMonitor
 {
@@ -82,9 +82,10 @@ internal sealed class ClockMonitor
     {
         var own = now.UnixMs - now.MonotonicMs;
         var off = _peers.CountWhere(peer => Math.Abs(peer - own) > timings.ClockSkewMs);
-        if (2 * off > _peers.Count) return $"the clocks of {off} of {_peers.Count} peers differ from its own";
+        if (2 * off > _peers.Count) return $"the clocks of {off} of {_peers.Count} peers differ from this node's";
         var cooldownMs = 2 * timings.ReleaseWaitMs;
-        return JumpedMs is { } at && now.MonotonicMs - at < cooldownMs ? "its clock was changed recently" : null;
+        return JumpedMs is { } at && now.MonotonicMs - at < cooldownMs
+            ? "this node's clock was changed recently" : null;
     }
 
     private void UpdateMedian()

@@ -6,8 +6,8 @@ namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
 /// An address prefix, with the remaining low bits zero: a host (IPv4 /32, IPv6 /64), a range that probably has one
-/// owner (IPv4 /24, IPv6 /56), or a wide range (IPv4 /16, IPv6 /32). Loopback, private and link-local addresses belong
-/// to no group, because many unrelated nodes share them.
+/// owner (IPv4 /24, IPv6 /56), or a wide range (IPv4 /16, IPv6 /32). Loopback, private and link-local addresses have no
+/// prefix, because many unrelated nodes share them.
 /// </summary>
 public readonly record struct IpAddressPrefix(bool IsV6, ulong Prefix) : IComparable<IpAddressPrefix>
 {

@@ -6,8 +6,8 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// <summary>
 /// Decides which nodes are offline. A node is offline once a quorum of its monitors report it down; this node's own
 /// failure to hear from it counts as one vote. Anything that the node signs or sends later overrides the votes, because
-/// liveness is easy to prove and absence is not. Times are monotonic. The hash table's <paramref name="salt"/> must be
-/// unknown to anyone generating node keys.
+/// liveness is easy to prove and absence is not. Times are monotonic. <paramref name="salt"/> salts a hash table of
+/// node ids, and must be secret so that nobody can generate colliding ids.
 /// </summary>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
@@ -81,7 +81,10 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         UpdateSuspicion(subject);
     }
 
-    /// <summary>Returns when a node went offline (monotonic), or null. This node may be among its monitors.</summary>
+    /// <summary>
+    /// Returns when a node went offline, or null if it is online. This node's own vote counts once, whether or not it
+    /// is in <paramref name="monitors"/>.
+    /// </summary>
     public long? GetAbsentSinceMs(NodeId node, IEnumerable<NodeId> monitors)
     {
         if (node == self || !IsSuspect(node)) return null;

@@ -12,14 +12,13 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// </summary>
 internal sealed class LocalNodeHealthScore
 {
-    /// <summary>Score at which the node considers itself degraded.</summary>
+    /// <summary>The node is degraded when its health score is this or higher.</summary>
     public const int DegradedScore = 3;
 
     private const int MaxScore = 8;
 
     /// <summary>
-    /// This node treats silence from the nodes that it monitors as a sign of its own failure only if it monitors at
-    /// least this many.
+    /// Minimum number of nodes that this node must monitor before it blames itself for their silence.
     /// </summary>
     private const int MinSubjects = 4;
 
@@ -30,7 +29,9 @@ internal sealed class LocalNodeHealthScore
     /// <summary>Why this node last rated itself less than fully healthy, such as a late event loop.</summary>
     public string Reason { get; private set; } = "";
 
-    /// <summary>Whether too few of the monitored nodes are responding. Any incoming frame may change this.</summary>
+    /// <summary>
+    /// Whether fewer than half of the nodes that this node monitors respond. A frame from any of them may end this.
+    /// </summary>
     public bool IsIsolated => _isolatedSinceMs is not null;
 
     public int GetScore(Instant now, TimingProfile timings) =>

@@ -6,11 +6,11 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Tracks how long each member has been known and which members are admitted. An attacker can create keys for free, but
-/// not time or addresses. A new member is therefore not trusted for three weeks, and each address range has a member
-/// limit (<see cref="SubnetMemberLimiter"/>). Members seen when this node joined, or soon after, are trusted at once,
-/// because a new node knows nobody's age and in a new network every node is new. With the failure domain rule "node",
-/// neither restriction applies.
+/// Defends against Sybil attacks. Node keys are free, but waiting and IP addresses are not. A new member is therefore
+/// on probation (untrusted) for three weeks, and each address range admits a limited number of members
+/// (<see cref="SubnetMemberLimiter"/>). Members seen when this node joined, or soon after, skip probation, because a
+/// new node knows nobody's age and in a new network every node is new. Neither restriction applies under
+/// <see cref="FailureDomainRule.Node"/>.
 /// </summary>
 internal sealed class MemberAdmissionTracker(NodeId self)
 {
@@ -53,8 +53,8 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     }
 
     /// <summary>
-    /// Admits the existing members as trusted when the network changes from one failure domain per node to one per
-    /// subnet. Only the latter rule distrusts new nodes, so the members' ages were not tracked before.
+    /// Admits the existing members without probation when the network switches to
+    /// <see cref="FailureDomainRule.Subnet"/>. Their ages are unknown, because the previous rule does not track them.
     /// </summary>
     public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
     {
@@ -80,7 +80,9 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         if (IsOpen) _caps.Join(node, addresses);
     }
 
-    /// <summary>Removes a member whose node record expired, and returns the members admitted in its place.</summary>
+    /// <summary>
+    /// Removes an expired member, and returns the members that now fit in its address ranges' limits.
+    /// </summary>
     public IReadOnlyList<NodeId> OnLeft(NodeId node)
     {
         _members.Remove(node);

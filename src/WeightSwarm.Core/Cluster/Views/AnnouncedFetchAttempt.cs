@@ -3,10 +3,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Tracks another node's announced download of a model slice, to decide when to stop waiting for it. The timeout resets
-/// only when that node exceeds its best progress so far, not when it restarts or announces again. Once this node
-/// demands Merkle proofs of the downloaded data, only proven progress counts. Times are this node's monotonic
-/// milliseconds.
+/// Tracks one fetch claim (a node's announcement that it is downloading a slice), which times out if it makes no
+/// progress. Only exceeding the best progress so far resets the timeout; restarting or claiming again does not. Once
+/// this node requires Merkle proofs, only proven progress counts. Times are this node's monotonic milliseconds.
 /// </summary>
 /// <param name="StartedMs">When the current or most recent claim started.</param>
 /// <param name="Best">The highest progress ever reported, in percent.</param>
@@ -18,7 +17,7 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
     /// <summary>The parts of the model slice that the fetching node says it has downloaded.</summary>
     public SliceProgressMap Reported { get; init; } = SliceProgressMap.Empty;
 
-    /// <summary>The progress proven to this node; null while no proof is required.</summary>
+    /// <summary>How much of the download the fetching node has proven; null while no proof is required.</summary>
     public ProvenFetchProgress? Proof { get; init; }
 
     /// <summary>When the fetching node last made progress that this node accepts as real.</summary>
@@ -50,12 +49,12 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
 
-    /// <summary>Marks the fetch announcement as cancelled or expired.</summary>
+    /// <summary>Returns a copy in which the claim is cancelled or expired.</summary>
     public AnnouncedFetchAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
 
     /// <summary>
-    /// Starts requiring the fetching node to prove that it has the data it reports. The time left until its announced
-    /// fetch times out is cut to at most half of <paramref name="ttlMs"/>.
+    /// Returns a copy in which progress must be proven, and the claim times out within half of
+    /// <paramref name="ttlMs"/>.
     /// </summary>
     public AnnouncedFetchAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with
@@ -65,8 +64,8 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
         };
 
     /// <summary>
-    /// Records that the fetching node proved it has a sampled block from these parts of the model slice. This confirms
-    /// the progress that it had reported by <paramref name="reportedAtMs"/>.
+    /// Returns a copy in which these parts, reported at <paramref name="reportedAtMs"/>, count as proven because a
+    /// block sampled from them was.
     /// </summary>
     public AnnouncedFetchAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with
@@ -83,7 +82,7 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
 }
 
 /// <summary>
-/// The download progress that a fetching node has proven to this node: the parts for which it supplied a Merkle proof,
-/// when it reported the latest of them, and whether it failed a proof.
+/// The parts of a slice that a fetching node has backed with Merkle proofs. <c>AcceptedAtMs</c> is the time of its
+/// latest proven progress report, and <c>Failed</c> means that one of its proofs was wrong.
 /// </summary>
 internal sealed record ProvenFetchProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

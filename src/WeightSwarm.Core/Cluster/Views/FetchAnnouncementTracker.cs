@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Tracks announcements that a node is fetching a model slice: which are active, when each times out, and which nodes
-/// finish their fetches. Stores only the per-node history; the announcements are stored with their model.
+/// Tracks fetch claims (a node's announcements that it is downloading a slice): which are active, when each times out,
+/// and which nodes fulfil them. Stores only the per-node history; the claims are stored with their model.
 /// </summary>
 internal sealed class FetchAnnouncementTracker(NodeId self)
 {
@@ -17,13 +17,10 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
 
     private readonly FetchClaimReputation _history = new();
 
-    /// <summary>Whether a node has abandoned so many announced fetches that its announcements are ignored.</summary>
+    /// <summary>Whether a node has broken so many claims that its claims are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>
-    /// Records a node's announcement that it is fetching a model slice. Returns true if that node had been rated
-    /// unreliable for abandoning fetches and is now trusted again.
-    /// </summary>
+    /// <summary>Applies a claim record. Returns true if that ended its author's rating as unreliable.</summary>
     public bool Apply(GossipedModelRecords parts, Record record, TimingProfile timings, Instant now)
     {
         var body = RecordBodyCodec.ReadClaim(record);
@@ -42,7 +39,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
         return _history.TryForgive(record.Author, timings, now.MonotonicMs);
     }
 
-    /// <summary>Ends a fetch announcement that was cancelled or has expired.</summary>
+    /// <summary>Ends a claim that was cancelled or has expired.</summary>
     public static void End(GossipedModelRecords parts, Record record, Instant now)
     {
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
@@ -75,18 +72,14 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>
-    /// Stops trusting the progress that a peer reports for a fetch. From now on, progress counts only if the peer backs
-    /// it with a Merkle proof. Returns whether the fetch's state changed.
-    /// </summary>
+    /// <summary>Requires Merkle proofs for a claim's further progress. Returns whether the claim changed.</summary>
     public static bool RequireProof(GossipedModelRecords parts, ReplicaKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
-    /// Records a fetching node's valid Merkle proof for one downloaded block, which confirms the progress that it had
-    /// reported by then.
+    /// Accepts the parts that a node reported at <paramref name="reportedAtMs"/>, because it proved a block sampled
+    /// from them. Returns whether the claim changed.
     /// </summary>
-    /// <inheritdoc cref="RequireProof" path="/returns"/>
     public bool OnProven(
         GossipedModelRecords? parts, ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
@@ -97,8 +90,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     /// <summary>Records that a fetching node gave no conclusive answer when asked to prove its progress.</summary>
     public void OnUnproven(ReplicaKey claim) => _history.RecordMissingProof(claim.Holder);
 
-    /// <summary>Records that a fetching node failed to prove the progress that it reported.</summary>
-    /// <inheritdoc cref="RequireProof" path="/returns"/>
+    /// <summary>Records that a node failed to prove its reported progress. Returns whether the claim changed.</summary>
     public bool OnDisproved(GossipedModelRecords? parts, ReplicaKey claim)
     {
         _history.RecordMissingProof(claim.Holder);
@@ -157,10 +149,7 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>
-    /// Adds this node's own assessment to a peer's fetch announcement: when the fetch started, when it last made
-    /// credible progress, and whether its reported progress is doubted or has been disproved.
-    /// </summary>
+    /// <summary>Copies this node's own assessment of a fetch into the claim.</summary>
     private static SliceFetchAnnouncement WithAcceptedProgress(
         SliceFetchAnnouncement claim, AnnouncedFetchAttempt attempt) => claim with
         {

@@ -4,14 +4,17 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Rates how reliably other nodes complete the fetches that they announce, as seen by this node. An announcement stops
-/// others from fetching that model slice, so a false one delays repairs. It counts as kept when its author ends up
-/// storing the slice. It counts as broken when another node copies the slice while the author makes no progress on any
-/// fetch. The slice was then clearly available, so no node is blamed for a dead source or for fetching slices one at a
-/// time. Each node starts with eight kept announcements. If it keeps fewer than four in five, its announcements are
-/// ignored and no node waits for its turn. That ends when it completes a fetch, or announces one at least a day (the
-/// longest announcement timeout) after its last broken one. The penalty doubles each time, up to 32 days.
+/// Rates how reliably other nodes fulfil their fetch claims. A claim stops others from fetching its slice, so a false
+/// one delays repairs. It is kept if its author ends up storing the slice. It is broken if another node copies the
+/// slice while the author makes no progress on any fetch. The slice was then clearly available, so no node is blamed
+/// for a dead source or for fetching slices one at a time.
 /// </summary>
+/// <remarks>
+/// Each node starts with eight kept claims. If it keeps fewer than four in five, it is unreliable: its claims are
+/// ignored, and other nodes no longer wait for it to claim a slice first. That ends when kept claims restore the ratio,
+/// or when it makes a claim at least a day (the longest claim timeout) after its last broken one. That delay doubles
+/// each time the node becomes unreliable, up to 32 days.
+/// </remarks>
 internal sealed class FetchClaimReputation
 {
     private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
@@ -37,8 +40,7 @@ internal sealed class FetchClaimReputation
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
     /// <summary>
-    /// Ends the penalty of a node that did not finish the fetches it announced, if enough time has passed. Returns true
-    /// if it ended, so that the node's announcements are trusted again.
+    /// Makes an unreliable node reliable again if its penalty has run out, and returns whether it did.
     /// </summary>
     public bool TryForgive(NodeId node, TimingProfile timings, long nowMs)
     {
@@ -59,22 +61,19 @@ internal sealed class FetchClaimReputation
     public void RecordProof(NodeId node, long nowMs) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
-    /// <summary>
-    /// Records that a node failed to prove that it has the data that it reports having fetched. Its progress reports
-    /// are ignored until it does.
-    /// </summary>
+    /// <summary>Ignores a node's progress reports until it next supplies a valid proof.</summary>
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 
-    /// <summary>Whether none of the node's announced fetches has made progress within the timeout.</summary>
+    /// <summary>Whether none of the node's claims has made progress within the timeout.</summary>
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
         _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
-    /// <summary>Records that a node finished an announced fetch; true if its rating changed.</summary>
+    /// <summary>Counts a fulfilled claim; returns true if <see cref="IsUnreliable"/> changed.</summary>
     public bool RecordKept(NodeId node, long nowMs) =>
         Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
-    /// <summary>Records that a node did not finish an announced fetch; true if its rating changed.</summary>
+    /// <summary>Counts a broken claim; returns true if <see cref="IsUnreliable"/> changed.</summary>
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 

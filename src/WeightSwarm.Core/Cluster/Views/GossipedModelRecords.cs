@@ -3,22 +3,20 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>
-/// The gossiped records about one model, from which its <see cref="ModelReplicationSnapshot"/> is built.
-/// </summary>
+/// <summary>The gossiped records from which one <see cref="ModelReplicationSnapshot"/> is built.</summary>
 internal sealed class GossipedModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The active announcements that a node is fetching a model slice, by slice and node.</summary>
+    /// <summary>The active fetch claims.</summary>
     public SortedDictionary<(int Slice, NodeId Node), SliceFetchAnnouncement> Claims { get; } = [];
-    /// <summary>The observed progress of each announced fetch, including cancelled ones.</summary>
+    /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), AnnouncedFetchAttempt> Attempts { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), ReplicaDeletionIntent> Intents { get; } = [];
-    /// <summary>Each node's report on whether the model is still at its download URL.</summary>
+    /// <summary>Each node's report on whether the model is still at its download origin.</summary>
     public SortedDictionary<NodeId, UpstreamCheckResult> OriginReports { get; } = [];
     /// <summary>The cached snapshot of the model's replication state; null if a change has made it stale.</summary>
     public ModelReplicationSnapshot? View { get; set; }
-    /// <summary>The catalogue shard (bucket) that contains the model, computed on first use.</summary>
+    /// <summary>The catalogue shard that contains the model, computed on first use.</summary>
     public int? Bucket { get; set; }
 }

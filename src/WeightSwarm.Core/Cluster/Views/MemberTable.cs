@@ -105,8 +105,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
     /// <summary>
-    /// Returns a current snapshot of each admitted network member. Nodes outside <paramref name="suspects"/> must be
-    /// online. <paramref name="absentSinceMs"/> gives the monotonic time at which a node went offline, or null.
+    /// Returns a snapshot of each admitted member. <paramref name="absentSinceMs"/> gives the monotonic time at which a
+    /// node went offline, or null. <paramref name="suspects"/> must include every node that may be offline, because
+    /// other nodes' snapshots are reused.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchAnnouncementTracker claims)

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Another node's announcement that it intends to delete its replica of a model slice.</summary>
+/// <summary>A node's announcement that it intends to delete its replica of a slice.</summary>
 public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Ticket)
 {
     /// <summary>The model that will use the freed space; null if the deletion has another reason.</summary>
@@ -11,9 +11,9 @@ public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Tick
 }
 
 /// <summary>
-/// A sort key that puts the nodes that want to delete their replicas of the same model slice in an order that all nodes
-/// agree on. <paramref name="IssuedMs"/> is when the node announced the deletion, in Unix milliseconds by its own
-/// clock. The node id breaks ties.
+/// A node's place in the queue of those that want to delete their replicas of one slice, on which all nodes agree.
+/// <paramref name="IssuedMs"/> is when it announced the deletion, as a Unix time by its own clock. The node id breaks
+/// ties.
 /// </summary>
 public readonly record struct ReplicaDeletionTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaDeletionTicket>
 {

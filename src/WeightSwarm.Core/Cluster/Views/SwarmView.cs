@@ -9,11 +9,11 @@ namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
 /// An immutable snapshot of what one node knows about the network: the models, who stores them and who is fetching
-/// them. Two views from one node with the same <see cref="Version"/> differ only in which nodes are online.
+/// them.
 /// </summary>
 public sealed record SwarmView
 {
-    /// <summary>Increases with every record that changes the view.</summary>
+    /// <summary>Increases with every change to the view, except a node going offline or coming back.</summary>
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
@@ -25,15 +25,15 @@ public sealed record SwarmView
     /// </summary>
     public required Hash256 EpochSalt { get; init; }
     /// <summary>
-    /// The number of the current time period; each period assigns model slices to nodes with a new hash salt. When
-    /// nodes compete to fetch a slice, a fetch announced in an earlier period wins.
+    /// The number of the period in which <see cref="EpochSalt"/> applies; the daemon always uses 0. Of two competing
+    /// fetch claims, the one from the earlier epoch wins.
     /// </summary>
     public ulong Epoch { get; init; }
-    /// <summary>Every network member whose gossiped node record has not expired, including this node.</summary>
+    /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
     public required ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> Nodes { get; init; }
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelReplicationSnapshot> Models { get; init; }
-    /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
+    /// <summary>The catalogue is divided into 2^BucketBits shards.</summary>
     public int BucketBits { get; init; } = CatalogueShard.MaxBits;
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
     public bool WatchesAll { get; init; } = true;
@@ -60,7 +60,7 @@ public sealed record SwarmView
     }
 }
 
-/// <summary>A snapshot of one network member, as known to the node that took the snapshot.</summary>
+/// <summary>One network member, as the local node sees it.</summary>
 public sealed record NetworkMemberSnapshot
 {
     /// <summary>The node's id.</summary>
@@ -89,26 +89,22 @@ public sealed record NetworkMemberSnapshot
     public bool Draining { get; init; }
     /// <summary>Whether the node has stopped accepting new model slices.</summary>
     public bool AcceptsNothingNew { get; init; }
-    /// <summary>The rules that select the models which the node refuses to store.</summary>
+    /// <summary>The rules that select the models which the node declines to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
     /// <summary>The catalogue shards that the node subscribes to, in ascending order; empty means all.</summary>
     public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
     public long StartedMs { get; init; }
-    /// <summary>When the node went offline, on the viewer's monotonic clock; null while it is online.</summary>
+    /// <summary>When the member went offline, on the local monotonic clock; null while it is online.</summary>
     public long? AbsentSinceMs { get; init; }
 
-    /// <summary>
-    /// When the viewing node starts to trust this new node, on its monotonic clock; null if there is no waiting period.
-    /// </summary>
+    /// <summary>When this new member becomes trusted, on the local monotonic clock; null if it need not wait.</summary>
     public long? ProbationEndMs { get; init; }
 
-    /// <summary>
-    /// Whether this member too often announced a fetch and did not finish it. Its fetch announcements are then ignored.
-    /// </summary>
+    /// <summary>Whether the member has broken so many fetch claims that its claims are ignored.</summary>
     public bool BreaksClaims { get; init; }
 
-    /// <summary>Whether the node is still too new for the viewing node to trust it.</summary>
+    /// <summary>Whether the member is still too new to be trusted.</summary>
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
@@ -129,22 +125,20 @@ public sealed record ModelReplicationSnapshot(
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
     public long AddedMs { get; init; }
-    /// <summary>
-    /// True if the network's founder signed the model's catalogue entry; false if another authorised key did.
-    /// </summary>
+    /// <summary>Whether the founder, rather than a curator, signed the model's catalogue entry.</summary>
     public bool IsFounderEntry { get; init; } = true;
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
-    /// <summary>Whether the model is still at its download URL, according to the nodes that store it.</summary>
+    /// <summary>Whether the model is still at its download origin, according to the nodes that store it.</summary>
     public UpstreamStatusVerdict Origin { get; init; } = UpstreamStatusVerdict.Unwatched;
 
     /// <summary>Returns the replica target per model slice: the catalogue entry's, or the network default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
-    /// Returns the target number of replicas per model slice. If the model has changed or disappeared at its download
-    /// URL, the target rises by a third, but by at most two. Daemons that do not check URLs keep the normal target.
-    /// They would delete any further replicas as surplus, and other nodes would keep fetching them again.
+    /// Returns the replica target per slice. If the model has changed or vanished at its download origin, the target
+    /// rises by a third, rounded up and capped at two replicas. The cap exists because older daemons keep the normal
+    /// target: they would delete any further replicas as surplus, and other nodes would keep refetching them.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -153,11 +147,12 @@ public sealed record ModelReplicationSnapshot(
     }
 }
 
-/// <summary>The slices of a model that one node says it stores.</summary>
+/// <summary>The slices of a model that one node reports storing.</summary>
 /// <param name="Node">The holder.</param>
-/// <param name="Verified">Slices whose pieces it has all verified.</param>
-/// <param name="Releasing">Slices that its owner is reclaiming. They count until others have replaced them.</param>
-/// <param name="InPlace">Whether the data is the owner's own files, outside any donation.</param>
+/// <param name="Verified">Slices whose pieces the holder has all verified.</param>
+/// <param name="Releasing">Slices whose space the holder's user is reclaiming. They count as replicas until others have
+/// replaced them.</param>
+/// <param name="InPlace">Whether the slices are the user's own files rather than in a donated folder.</param>
 public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
@@ -168,31 +163,29 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
     public long AwaySinceMs { get; init; }
 }
 
-/// <summary>A node's announcement that it is fetching a model slice.</summary>
-/// <param name="Node">The claimant.</param>
-/// <param name="Slice">Slice index.</param>
-/// <param name="Epoch">The epoch whose salt was used for the score.</param>
-/// <param name="Score">Weighted rendezvous score; smaller is better.</param>
-/// <param name="ProgressPercent">0 to 100.</param>
-/// <param name="ProgressAtMs">When the accepted progress last reached a new maximum, or else when the attempt was first
-/// seen, on the viewer's monotonic clock.</param>
+/// <summary>A fetch claim: a node's announcement that it is downloading a slice.</summary>
+/// <param name="Node">The fetching node.</param>
+/// <param name="Slice">The slice number.</param>
+/// <param name="Epoch">The <see cref="SwarmView.Epoch"/> in which the score was computed.</param>
+/// <param name="Score">The node's weighted rendezvous score for the slice; smaller is better.</param>
+/// <param name="ProgressPercent">The reported progress, 0 to 100.</param>
+/// <param name="ProgressAtMs">When the fetch last made progress (proven progress if <see cref="IsSuspect"/>), or else
+/// when it was first seen, on the local monotonic clock.</param>
 public sealed record SliceFetchAnnouncement(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
-    /// <summary>When the viewing node first saw this fetch attempt, on its own monotonic clock.</summary>
+    /// <summary>When this fetch attempt was first seen, on the local monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
-    /// <summary>
-    /// Whether the fetching node has been challenged to prove its reported progress. Only proven progress then counts.
-    /// </summary>
+    /// <summary>Whether the fetching node has been challenged, so that only proven progress counts.</summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>Whether the fetching node failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }
 
     /// <summary>
-    /// Whether this announcement wins over another when nodes compete to fetch the same model slice. Compares (epoch,
-    /// score, node id), lowest first, so there are no ties and all nodes agree.
+    /// Whether this claim beats another for the same slice. Compares (epoch, score, node id), lowest first, so there
+    /// are no ties and all nodes agree.
     /// </summary>
     public bool IsBetterThan(SliceFetchAnnouncement other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;

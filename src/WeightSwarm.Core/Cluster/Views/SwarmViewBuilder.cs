@@ -24,12 +24,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private IReadOnlySet<int>? _watched;
     private long _version;
 
-    /// <summary>Increases with every change.</summary>
+    /// <inheritdoc cref="SwarmView.Version"/>
     public long Version => _version;
 
     public MemberTable Members { get; } = new(self, salt);
 
-    /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
+    /// <inheritdoc cref="SwarmView.BucketBits"/>
     internal int BucketBits { get; init; } = CatalogueShard.MaxBits;
 
     private TimingProfile Timings => _charter?.Policy.Timings ?? TimingProfile.Real;
@@ -131,7 +131,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    /// <summary>Restricts tracking to the models in these catalogue shards (buckets); null means all models.</summary>
+    /// <summary>Restricts tracking to the models in these catalogue shards; null means all models.</summary>
     internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
@@ -141,10 +141,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal AnnouncedFetchAttempt? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>
-    /// Stops trusting the progress that a node reports while it fetches a model slice. Its progress then counts only if
-    /// it proves that it has the data.
-    /// </summary>
+    /// <summary>Requires Merkle proofs for a fetch claim's further progress.</summary>
     internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now)
     {
         if (FindModel(claim) is { } parts && FetchAnnouncementTracker.RequireProof(parts, claim, ttlMs, now))
@@ -152,8 +149,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Records that a node fetching a model slice sent a valid Merkle proof for one block, which confirms the progress
-    /// the node had reported by that time.
+    /// Accepts the parts that a node reported at <paramref name="reportedAtMs"/>, because it proved a block sampled
+    /// from them.
     /// </summary>
     internal void OnProven(ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
@@ -169,10 +166,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
 
-    /// <summary>
-    /// Tracks how much storage each key that may add models has used, and which of its catalogue entries fit in its
-    /// budget.
-    /// </summary>
+    /// <summary>The storage that each curator has used, and which of its catalogue entries fit in its budget.</summary>
     public CuratorBudgetChecker Curation => _curation ??=
         CuratorBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
@@ -194,8 +188,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Invalidates the cached catalogue if any key allowed to add models has a storage budget, since adding or removing
-    /// one entry can change which others fit.
+    /// Invalidates all models' snapshots if any curator has a storage budget, because one changed entry can move the
+    /// curator's other entries over or under that budget.
     /// </summary>
     private void InvalidateBudgets()
     {
@@ -203,7 +197,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
-    /// <summary>Invalidates all cached catalogue entries when the keys or budgets for adding models change.</summary>
+    /// <summary>Invalidates all models' snapshots after the curators or their budgets change.</summary>
     private void InvalidateEntries()
     {
         _curation = null;
@@ -229,8 +223,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Returns the records collected about the model that <paramref name="record"/> refers to, so that the caller can
-    /// change them. Discards that model's cached snapshot.
+    /// Returns the records about a record's model for the caller to change, and discards its snapshot.
     /// </summary>
     private GossipedModelRecords GetForUpdate(Record record)
     {

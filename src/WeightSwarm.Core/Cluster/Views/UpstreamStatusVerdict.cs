@@ -5,17 +5,17 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>One node's report on whether a model that it stores is still at its download URL.</summary>
+/// <summary>One node's report on whether a model that it stores is still at its download origin.</summary>
 public sealed record UpstreamStatusVote(NodeId Node, UpstreamCheckResult Finding);
 
 /// <summary>
-/// The immutable majority verdict on whether a model is still available at its download URL. Three nodes that store the
-/// model vote: of those that have published a report, the three with the lowest hash score. A node that lies, or that
-/// the server blocks, is thus outvoted.
+/// The immutable majority verdict on whether a model is still at its download origin. Among the holders that have
+/// published a report, the three with the lowest <see cref="ComputeScore"/> vote. A node that lies, or that the server
+/// blocks, is thus outvoted.
 /// </summary>
 public sealed class UpstreamStatusVerdict
 {
-    /// <summary>Number of nodes storing a model that check whether it is still at its download URL.</summary>
+    /// <summary>Number of a model's holders that check its download origin.</summary>
     public const int MaxWatchers = 3;
 
     private UpstreamStatusVerdict(
@@ -25,23 +25,22 @@ public sealed class UpstreamStatusVerdict
     /// <summary>The value for a model whose download origin no node has checked.</summary>
     public static UpstreamStatusVerdict Unwatched { get; } = new([], null);
 
-    /// <summary>The reports of the nodes selected to check the model's download URL, in order of selection.</summary>
+    /// <summary>The reports of the voting nodes, lowest score first.</summary>
     public ImmutableArray<UpstreamStatusVote> Watchers { get; }
 
     /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
     public UpstreamCheckResult? Verdict { get; }
 
-    /// <summary>Whether the model has changed at, or is no longer available from, its download origin.</summary>
+    /// <summary>Whether the download origin no longer serves the model unchanged.</summary>
     public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
 
     /// <summary>
-    /// Computes the hash score that selects which of the nodes storing a model check its download URL. It is the same
-    /// on every node, and the lowest scores are selected.
+    /// Ranks a holder for checking a model's download origin; lowest first, and the same on all nodes.
     /// </summary>
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
         Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
 
-    /// <summary>Computes the majority verdict on a model's download URL from the checking nodes' reports.</summary>
+    /// <summary>Computes the majority verdict from the holders' reports.</summary>
     public static UpstreamStatusVerdict FromReports(
         Hash256 model, IEnumerable<UpstreamStatusVote> reports, TimingProfile timings)
     {

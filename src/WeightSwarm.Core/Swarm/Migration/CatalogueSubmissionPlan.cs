@@ -20,22 +20,19 @@ public sealed class CatalogueSubmissionPlan
     public IReadOnlyList<Hash256> Finished => _finished;
     /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
     public IReadOnlyList<PendingCatalogueSubmission> Refused => _refused;
-    /// <summary>
-    /// Catalogue entries that this node is authorised to sign and publish without another node's approval.
-    /// </summary>
+    /// <summary>Catalogue entries that this node may sign and publish itself.</summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
-    /// <summary>Catalogue entries to submit for approval, in this order, to the nodes that may add models.</summary>
+    /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
     /// <summary>
-    /// Catalogue entries whose request for approval this node should withdraw. Withdraw them after submitting those in
-    /// <see cref="Propose"/>.
+    /// Catalogue entries whose proposals this node should retract, after publishing those in <see cref="Propose"/>.
     /// </summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
-    /// Computes the steps for the queued submissions (oldest first). <paramref name="core"/>, the protocol state
-    /// machine, must already have the network rules. <paramref name="shared"/> lists the models that this node stores
-    /// and still shares. The plan is empty while the wall clock may be wrong.
+    /// Decides whether to catalogue, propose or drop each queued submission (oldest first). <paramref name="core"/>
+    /// must already have the network rules. <paramref name="shared"/> lists the models that this node stores and still
+    /// shares. The plan is empty while the wall clock may be wrong.
     /// </summary>
     public static CatalogueSubmissionPlan Compute(
         SwarmCore core, IEnumerable<PendingCatalogueSubmission> offers, IReadOnlySet<Hash256> shared, bool isFounder)
@@ -83,8 +80,7 @@ public sealed class CatalogueSubmissionPlan
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
     /// <summary>
-    /// Creates requests to add models to the catalogue, even if those models were rejected or removed from it before.
-    /// Only later rejections and removals apply to the new requests.
+    /// Creates catalogue submissions that override all rejections and withdrawals of their models so far.
     /// </summary>
     public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)

@@ -4,13 +4,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>Copies this network's catalogue into a new network that replaces it, for the new founder to sign.</summary>
+/// <summary>Copies the catalogue when a user founds a new network to replace the current one.</summary>
 public static class CrossNetworkCatalogueCopier
 {
     /// <summary>
-    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Omits models
-    /// that exceed the size quota of the node that added them. Withdrawals keep the authority of their original author,
-    /// even though the new network's founder signs them.
+    /// Creates an entry for each listed or withdrawn model, with its original dates, for the new network's founder to
+    /// sign. Omits models that exceed their curator's budget. A curator's withdrawal is marked as inherited, so that
+    /// the founder's signature does not make it binding on other curators.
     /// </summary>
     public static IReadOnlyList<UnsignedRecord> Draft(SwarmCore core)
     {

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>Computes what a network loses when this node leaves, and the records that announce it.</summary>
+/// <summary>Prepares this node's departure: finds the last replicas it holds, and drafts its retractions.</summary>
 public static class LeaveNetworkPlanner
 {
     /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>

@@ -8,8 +8,9 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public sealed record UnsignedRecord(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
 {
     /// <summary>
-    /// Signs a batch of records, which must differ in kind or subject, all with the same sequence number. Sequence
-    /// numbers are based on the clock, so thousands of consecutive ones would lie in the future and be rejected.
+    /// Signs a batch of records, which must differ in kind or subject, with one shared sequence number. Peers read that
+    /// number as a time in milliseconds, so counting up through a large batch could reach a future time and be
+    /// rejected.
     /// </summary>
     public static IReadOnlyList<Record> SignAll(
         IEnumerable<UnsignedRecord> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>

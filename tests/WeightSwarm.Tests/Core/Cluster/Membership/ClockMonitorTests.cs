@@ -32,7 +32,7 @@ public sealed class ClockMonitorTests
         _monitor.Sample(_now, _timings);
         var after = new Instant(_now.MonotonicMs + 1000, _now.UnixMs + 1000 + byMs);
         _monitor.Sample(after, _timings);
-        Assert.Equal("its clock was changed recently", _monitor.GetSuspectReason(after, _timings));
+        Assert.Equal("this node's clock was changed recently", _monitor.GetSuspectReason(after, _timings));
         var later = after.Plus(2 * _timings.ReleaseWaitMs);
         _monitor.Sample(later, _timings);
         Assert.Null(_monitor.GetSuspectReason(later, _timings));
@@ -54,7 +54,7 @@ public sealed class ClockMonitorTests
         _monitor.OnPeerClock(Peer(2), _now.UnixMs, _now);
         Assert.Null(_monitor.GetSuspectReason(_now, _timings));
         _monitor.OnPeerClock(Peer(3), off, _now);
-        Assert.Equal("the clocks of 2 of 3 peers differ from its own", _monitor.GetSuspectReason(_now, _timings));
+        Assert.Equal("the clocks of 2 of 3 peers differ from this node's", _monitor.GetSuspectReason(_now, _timings));
         _monitor.Forget(Peer(3));
         Assert.Null(_monitor.GetSuspectReason(_now, _timings));
     }

@@ -81,8 +81,8 @@ public sealed class ShardedCoreTests
         _bench.Frame(session,
             Push(CreateMemberRecord(20, 2, (uint)OtherBucket), CreateMemberRecord(21, 2, (uint)AssignedBucket)));
         Assert.Contains(
-            $"bucket {OtherBucket}, which 5 nodes track", _bench.Core.ExplainUntracked(FindModelInBucket(OtherBucket)),
-            StringComparison.Ordinal);
+            $"catalogue shard {OtherBucket}, which 5 nodes track",
+            _bench.Core.ExplainUntracked(FindModelInBucket(OtherBucket)), StringComparison.Ordinal);
         // The node sharded too soon after startup to know all of its assigned bucket.
         Assert.Contains("only just started", _bench.Core.ExplainUntracked(FindModelInBucket(AssignedBucket)),
             StringComparison.Ordinal);
