@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Requests eviction of cached slices to make space for the owner's downloads. Thread-safe.</summary>
+/// <summary>Requests eviction of cached slices to make space for the user's downloads. Thread-safe.</summary>
 internal sealed class CacheEvictionRequests(CachedSliceStore store)
 {
     private readonly ConcurrentQueue<(Guid Donation, long Bytes)> _requests = new();
@@ -16,8 +16,7 @@ internal sealed class CacheEvictionRequests(CachedSliceStore store)
     public void Request(Guid donation, long bytes) => _requests.Enqueue((donation, bytes));
 
     /// <summary>
-    /// Dequeues the requests to free space in donated folders. Returns a cache eviction event for each request whose
-    /// folder still has too little free space.
+    /// Dequeues all requests, and returns an eviction event for each whose folder still lacks the space.
     /// </summary>
     public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
     {

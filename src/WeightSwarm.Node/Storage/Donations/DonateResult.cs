@@ -7,16 +7,13 @@ internal enum DonateOutcome
 {
     Created,
     /// <summary>
-    /// The folder was already donated and now has the new quota. Any pending return of the space to its owner is
-    /// cancelled.
+    /// The folder was already donated and has the new quota. An unfinished <c>donate 0</c> is cancelled.
     /// </summary>
     QuotaChanged,
     ReturnStarted,
-    /// <summary>
-    /// The folder was unavailable, so the donation was removed from the database. No file was touched.
-    /// </summary>
+    /// <summary>The folder was unavailable, so it was removed from the database. No file was touched.</summary>
     Forgotten,
-    /// <summary>An unavailable donation was recognised by its marker file at a new path.</summary>
+    /// <summary>An unavailable donated folder was recognised by its marker file at a new path.</summary>
     Moved,
     /// <summary>There is no donated folder at that path to give back.</summary>
     NotFound,
@@ -55,14 +52,16 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
         Container.ExplainNotPersistent(path) is not { } reason ? null
             : Reject(DonateOutcome.NotOnVolume, $"{reason}: {Container.SuggestVolume(path)}");
 
-    /// <summary>Rejects a folder in which a new donation cannot be set up.</summary>
     internal static DonateResult RejectNotWritable(string path, string reason) => Reject(
         DonateOutcome.NotWritable,
         $"{path} is not writable ({reason}): " + (!Container.IsCurrent ? "choose a folder that this user can write to"
             : FileAccessCheck.IsWriteDenied(path) ? Container.SuggestChown(path, isRecursive: false)
             : Container.SuggestWritableMount(path)));
 
-    /// <summary>Creates a successful result, with a warning if the quota does not match the space on disk.</summary>
+    /// <summary>
+    /// Creates a success, with a warning if the folder is not writable, is over its quota or has too little free space
+    /// to fill it.
+    /// </summary>
     internal static DonateResult Accept(DonateOutcome outcome, DonatedFolderStatus status, string message)
     {
         var donation = status.Donation;
@@ -71,12 +70,12 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
         if (!status.IsWritable) warning = status.Reason;
         else if (status.UsedBytes > donation.QuotaBytes)
             warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
-                "excess will be moved to another donation or to other nodes first";
+                "excess will be moved to another donated folder or to other nodes first";
         else if (missing > 0)
             warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
                 $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
-                $"{ByteSize.Format(donation.ReserveBytes)} is kept free. The rest of the donation will be used when " +
-                "more space is available";
+                $"{ByteSize.Format(donation.ReserveBytes)} must stay free. The rest will be used when more space " +
+                "is available";
         return new DonateResult(outcome, donation, message, warning);
     }
 }

@@ -28,7 +28,8 @@ internal enum DonatedFolderFaultCause
 internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string Description, string Remedy)
 {
     public static DonatedFolderFault BackingOff { get; } = new(
-        DonatedFolderFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
+        DonatedFolderFaultCause.BackingOff, "a write to its volume failed",
+        "downloads to this folder will resume after a pause");
 
     /// <summary>Whether the disk is healthy, and this process only lacks permissions or file descriptors.</summary>
     public bool IsTemporary =>
@@ -44,7 +45,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         var missing = $"{DonatedFolderMarkerFile.GetPath(donation.Path)} is missing";
         return Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))
             ? new(DonatedFolderFaultCause.Away, $"{missing}: it was deleted, or one disk of a pool is not mounted",
-                $"if all disks are mounted, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; otherwise " +
+                $"if all its disks are mounted, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; otherwise " +
                 SuggestMount(donation))
             : new(DonatedFolderFaultCause.Away,
                 $"{missing}: the volume of {donation.Path} is not mounted, or a different one is mounted there",
@@ -52,15 +53,14 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
     }
 
     /// <summary>
-    /// Creates the fault for the wrong disk being mounted: the marker file at the path identifies a different donated
-    /// folder, of this node or another.
+    /// The wrong disk is mounted: its marker file names another donated folder, of this node or another.
     /// </summary>
     public static DonatedFolderFault OtherDisk(Donation donation, DonatedFolderMarkerFile marker, bool isOwn) => new(
         DonatedFolderFaultCause.Away,
-        $"{DonatedFolderMarkerFile.GetPath(donation.Path)} belongs to another donation " +
+        $"{DonatedFolderMarkerFile.GetPath(donation.Path)} belongs to another donated folder " +
         (isOwn ? "of this node" : $"(of node {marker.Node})"),
-        $"mount the right volume at {donation.Path}, or " + (isOwn
-            ? "use the volume that is mounted there now with " +
+        $"mount the original volume at {donation.Path}, or " + (isOwn
+            ? "switch to the volume that is mounted there now by running " +
                 $"`{FormatDonate(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)}`"
             : SuggestForget(donation.Path)));
 
@@ -71,20 +71,17 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 
     public static DonatedFolderFault Failing(Donation donation) => new(
         DonatedFolderFaultCause.Failing, donation.Drain!.Reason,
-        $"replace the disk, and take the folder back with `weightswarm donate 0 " +
+        $"replace the disk, and stop donating the folder with `weightswarm donate 0 " +
         $"{ShellQuoting.Quote(donation.Path)}`; " +
-        $"or, if the disk is healthy, run `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
+        $"or, if the disk is healthy, keep using it with `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
 
-    /// <summary>
-    /// Creates the fault for a donated folder that is set up to use sparse files, on a volume that does not support
-    /// them.
-    /// </summary>
+    /// <summary>The folder was set up for sparse files, but its volume does not support them.</summary>
     public static DonatedFolderFault NoSparseFiles(string path) => new(
         DonatedFolderFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
-        "in its current layout",
-        $"take it back with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other nodes " +
-        "have taken its models");
+        "there",
+        $"empty the folder with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other " +
+        "nodes have copied its models");
 
     public static DonatedFolderFault NotWritable(string path, string reason, bool isReadOnly)
     {
@@ -130,7 +127,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
 
     private static string SuggestTakeOver(Donation donation) =>
-        $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
+        $"if this is the disk that you donated, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
 
     private static string SuggestMount(Donation donation) =>
         $"mount its volume{Container.MountAdvice}; if it is permanently gone, " +

@@ -8,10 +8,10 @@ internal static class DonatedFolderInUseCheck
 {
     private const string FileName = ".weightswarm-probe";
 
-    // Owners check their donations every second.
+    // A daemon probes its donated folders every second.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Creates a test file; returns whether a daemon using the folder deleted it within 5 s.</summary>
+    /// <summary>Whether a running daemon deletes a new test file within 5 s, as <see cref="Respond"/> does.</summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
     {
@@ -31,7 +31,7 @@ internal static class DonatedFolderInUseCheck
         }
     }
 
-    /// <summary>Deletes another process's test file, if any, to show that this daemon uses the folder.</summary>
+    /// <summary>Answers another process's <see cref="IsAnsweredAsync"/> by deleting its test file, if any.</summary>
     public static void Respond(string donation)
     {
         var path = Path.Combine(donation, FileName);

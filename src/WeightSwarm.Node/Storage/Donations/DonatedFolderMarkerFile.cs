@@ -20,7 +20,7 @@ internal sealed record DonatedFolderMarkerFile(
     [JsonPropertyName("generation")]
     public long Generation { get; init; }
 
-    /// <summary>The folder's quota in bytes when the daemon last started; 0 if unknown.</summary>
+    /// <summary>The folder's quota in bytes when the marker was last written; 0 if unknown.</summary>
     [JsonPropertyName("quota_bytes")]
     public long QuotaBytes { get; init; }
 
@@ -50,9 +50,9 @@ internal sealed record DonatedFolderMarkerFile(
         var path = GetPath(folder);
         try
         {
-            if (FileMetadata.Read(path) is not { } facts) return null;
-            if (facts.Kind != FileKind.File || facts.Bytes > MaxBytes)
-                throw new InvalidDataException($"{path} is not a marker file");
+            if (FileMetadata.Read(path) is not { } file) return null;
+            if (file.Kind != FileKind.File || file.Bytes > MaxBytes)
+                throw new InvalidDataException($"{path} is not a marker file written by WeightSwarm");
             return JsonSerializer.Deserialize(
                 File.ReadAllBytes(path), DonatedFolderMarkerJsonContext.Default.DonatedFolderMarkerFile)
                 ?? throw new InvalidDataException($"{path} is empty");

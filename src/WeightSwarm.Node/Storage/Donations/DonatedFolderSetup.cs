@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Creates the marker file and subfolders of a new donation, and removes them when it ends.</summary>
+/// <summary>Creates and removes the marker file and subfolders of a donated folder.</summary>
 internal static class DonatedFolderSetup
 {
     /// <summary>Durably prepares a folder. Returns null on success, otherwise why it is not writable.</summary>
@@ -29,7 +29,7 @@ internal static class DonatedFolderSetup
         }
     }
 
-    /// <summary>Deletes a former donation's empty subfolders, and its marker file if no models remain.</summary>
+    /// <summary>Deletes the quarantine and empty subfolders, and the marker and README if no models remain.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">A subfolder belongs to another user.</exception>
     public static void Remove(string path)

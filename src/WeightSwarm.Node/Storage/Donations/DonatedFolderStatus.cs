@@ -9,20 +9,18 @@ internal enum DonatedFolderState
     Present,
     /// <summary>The folder is unreachable or has been replaced. Its data may still be intact.</summary>
     Away,
-    /// <summary>The folder is available, and its space is being given back to its owner.</summary>
+    /// <summary>The folder is available, and is being emptied because the user ran <c>donate 0</c>.</summary>
     Returning,
     /// <summary>The folder is available, and is being emptied because its disk failed or is read-only.</summary>
     Draining,
 }
 
-/// <summary>The current status of a donated folder.</summary>
-/// <param name="Donation">The donation.</param>
-/// <param name="State">Whether it can be used.</param>
-/// <param name="Fault">What prevents its normal use; otherwise null.</param>
-/// <param name="UsedBytes">Allocated bytes; while away, the last measured value.</param>
-/// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
-/// <param name="VolumeFreeBytes">Free space available to this process; 0 while away.</param>
-/// <param name="AvailableBytes">Space available for new slices; 0 unless present.</param>
+/// <summary>
+/// The current status of a donated folder. <c>Fault</c> is null unless something prevents normal use. <c>UsedBytes</c>
+/// counts allocated blocks, and <c>ReservedBytes</c> what fetches have yet to write. While the folder is unavailable,
+/// <c>UsedBytes</c> is the last measurement and <c>VolumeFreeBytes</c> (free for this process) is 0.
+/// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>.
+/// </summary>
 internal sealed record DonatedFolderStatus(
     Donation Donation, DonatedFolderState State, DonatedFolderFault? Fault, long UsedBytes, long ReservedBytes,
     long VolumeFreeBytes, long AvailableBytes)
@@ -31,8 +29,8 @@ internal sealed record DonatedFolderStatus(
     public string Reason => Fault?.ToString() ?? "";
 
     /// <summary>
-    /// Whether the donation is available but accepts no new data regardless of free space, because it is not writable,
-    /// a write failed recently, or its volume does not support sparse files.
+    /// Whether the folder is available but accepts no new slices, because it is not writable, a write failed recently,
+    /// or its volume does not support sparse files.
     /// </summary>
     public bool IsSuspended { get; init; }
 
@@ -43,26 +41,21 @@ internal sealed record DonatedFolderStatus(
     public long MetadataBacklogBytes { get; init; }
 
     /// <summary>
-    /// Bytes available for the metadata that lets models be restored from this disk alone. Limited by the folder's
-    /// quota and the space that the owner keeps free. May be positive even if the folder accepts no model slices.
+    /// Bytes available for recovery metadata, within the quota and the volume's free-space reserve. May be positive
+    /// even if the folder accepts no slices.
     /// </summary>
     public long MetadataAvailableBytes { get; init; }
 
-    /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
+    /// <summary>The folder's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
     public ulong Volume { get; init; }
 
     /// <summary>Whether the folder is available and this process may write to it.</summary>
     public bool IsWritable { get; init; }
 
-    /// <summary>
-    /// A counter stored in the folder's marker file to detect that the folder was rolled back to an older state; 0
-    /// while the folder is unavailable.
-    /// </summary>
+    /// <summary>The marker file's counter for <see cref="FolderRollbackDetector"/>; 0 while unavailable.</summary>
     public long Generation { get; init; }
 
-    /// <summary>
-    /// Whether the folder's recorded disk usage is an overestimate that measuring it again would correct.
-    /// </summary>
+    /// <summary>Whether <see cref="UsedBytes"/> may be too high, and should be measured again.</summary>
     public bool NeedsRecount { get; init; }
 
     /// <summary>Whether new slices may be stored there, space permitting.</summary>

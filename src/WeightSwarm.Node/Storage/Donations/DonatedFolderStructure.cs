@@ -12,8 +12,8 @@ public static class DonatedFolderStructure
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
     /// <summary>
-    /// Suggests how to fix the permissions of a path in a model's folder; null if the model is not in a donated folder.
-    /// The fix covers all models in the donated folder, but not the owner's other files there.
+    /// Suggests how to fix the permissions of a path in a model's folder; null outside donated folders. The fix covers
+    /// all of <c>models/</c>, and nothing else in the donated folder.
     /// </summary>
     internal static string? SuggestAccess(string saveFolder, string path) =>
         Path.GetDirectoryName(saveFolder) is { } models
@@ -21,13 +21,12 @@ public static class DonatedFolderStructure
             ? FileAccessCheck.SuggestFix(models, path) : null;
 
     /// <summary>
-    /// Returns the folder for the metadata needed to recover a model from disk. It is in <see cref="GetModelFolder"/>,
-    /// next to the data folder, and its name is chosen to differ from that folder's, which is the torrent's name.
+    /// Returns the folder for a model's recovery metadata. It is next to the data folder in
+    /// <see cref="GetModelFolder"/>, so its name must differ from the torrent's.
     /// </summary>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>The possible names of the subfolder with the metadata for recovering a model from disk.</summary>
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
     /// <summary>Returns the folder that contains one subfolder per stored model.</summary>
@@ -40,8 +39,7 @@ public static class DonatedFolderStructure
     public static string GetQuarantineFolder(string donation) => Path.Combine(donation, "quarantine");
 
     /// <summary>
-    /// Returns the path of the README with recovery instructions. Its name is distinctive so that it does not clash
-    /// with the owner's files.
+    /// Returns the path of the recovery instructions, named so as not to clash with the user's files.
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
@@ -100,9 +98,9 @@ public static class DonatedFolderStructure
             total += own.AllocatedBytes;
             foreach (var path in ListEntries(folder))
             {
-                if (FileMetadata.Read(path) is not { } facts) continue;
-                if (facts.Kind == FileKind.Folder) folders.Push(path);
-                else if (facts.Links < 2 || linked.Add((facts.Device, facts.Inode))) total += facts.AllocatedBytes;
+                if (FileMetadata.Read(path) is not { } entry) continue;
+                if (entry.Kind == FileKind.Folder) folders.Push(path);
+                else if (entry.Links < 2 || linked.Add((entry.Device, entry.Inode))) total += entry.AllocatedBytes;
             }
         }
         return total;

@@ -15,7 +15,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
 
     internal Guid Donation { get; } = donation;
 
-    /// <summary>Whether disk usage has been measured since startup and the folder's last outage.</summary>
+    /// <summary>Whether disk usage has been measured. Reset when the folder is unavailable or remounted.</summary>
     internal bool Counted { get; private set; }
 
     /// <summary>The device that the folder was last seen on in this run; null if it has not been seen.</summary>
@@ -24,7 +24,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
     internal DonatedFolderLayout? Layout { get; set; }
 
-    /// <summary>Bytes of recovery metadata that still have to be written to the donated folder.</summary>
+    /// <summary>See <see cref="DonatedFolderStatus.MetadataBacklogBytes"/>.</summary>
     internal long MetadataBacklogBytes { get; set; }
 
     internal long UsedBytes
@@ -33,8 +33,8 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     }
 
     /// <summary>
-    /// Whether disk usage should be measured again: writes in progress during the last measurement may have been
-    /// counted twice, and nothing is being written now.
+    /// Whether to measure disk usage again now. True once all writes have ended, if some were in progress during the
+    /// last measurement and so may have been counted twice.
     /// </summary>
     internal bool NeedsRecount
     {
@@ -60,7 +60,6 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
         }
     }
 
-    /// <summary>Resets the backoff after a successful write.</summary>
     internal void ResetBackoff()
     {
         lock (_lock) _backoff = _backoffUntil = TimeSpan.Zero;
@@ -82,7 +81,10 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
         }
     }
 
-    /// <summary>Records the folder's volume. If it has changed, disk usage and layout are determined again.</summary>
+    /// <summary>
+    /// Records the folder's volume. A change of device or writability resets <see cref="Counted"/> and
+    /// <see cref="Layout"/>.
+    /// </summary>
     internal void SetVolume(VolumeInfo volume)
     {
         lock (_lock)

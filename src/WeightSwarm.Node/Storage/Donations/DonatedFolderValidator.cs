@@ -24,11 +24,11 @@ internal sealed class DonatedFolderValidator(
         {
             if (DonatedFolderPaths.IsWithin(path, other.Path))
                 return RejectOverlap(
-                    $"{path} is inside the donation {other.Path}: change the size of that donation instead");
+                    $"{path} is inside the donated folder {other.Path}: change that folder's size instead");
             if (DonatedFolderPaths.IsWithin(other.Path, path))
                 return RejectOverlap(
-                    $"{path} contains the donation {other.Path}, and donations cannot be nested: choose a " +
-                    "folder next to it");
+                    $"{path} contains the donated folder {other.Path}, and donated folders cannot be nested: " +
+                    "choose a folder next to it");
         }
         if (DonatedFolderPaths.IsWithin(_state, path))
             return RejectOverlap(
@@ -82,8 +82,9 @@ internal sealed class DonatedFolderValidator(
                 $"of a model. If that node is gone, {SuggestTakeOver(quotaBytes, path)}");
         if (others.FirstOrDefault(o => o.Id == marker.Donation) is { } same)
             return RejectSameFolder(path, same) ?? RejectOverlap(
-                $"{path} is a copy of the donation {same.Path}, which is still available. To replace that one, " +
-                "unmount or rename it and run this command again. To use both, " + SuggestTakeOver(quotaBytes, path));
+                $"{path} is a copy of the donated folder {same.Path}, which is still available. To use the copy " +
+                "instead, unmount or rename the original and run this command again. To use both, " +
+                SuggestTakeOver(quotaBytes, path));
         ownId = marker.Donation;
         return null;
     }
@@ -109,8 +110,8 @@ internal sealed class DonatedFolderValidator(
         if (quotaBytes < folder.UsedBytes)
             return DonateResult.Reject(
                 DonateOutcome.SmallerThanContents,
-                $"{path} holds {ByteSize.Format(folder.UsedBytes)}, more than {ByteSize.Format(quotaBytes)}. Nothing " +
-                $"was changed: {SuggestTakeOver(enough, path)}, and lower the size afterwards if you need to");
+                $"{path} holds {ByteSize.Format(folder.UsedBytes)}, more than the {ByteSize.Format(quotaBytes)} you " +
+                $"offered. Nothing was changed: {SuggestTakeOver(enough, path)}; you can donate less afterwards");
         return quotaBytes <= enough ? null : CheckSize(quotaBytes, path, volume, others);
     }
 
@@ -131,7 +132,7 @@ internal sealed class DonatedFolderValidator(
     private DonateResult? RejectSameFolder(string path, Donation known) =>
         probe.ReadOwnId(known.Path) is not null && IdentifyMarker(path) == IdentifyMarker(known.Path)
             ? RejectOverlap(
-                $"{path} is the donation {known.Path} under another name: change the size of that donation instead")
+                $"{path} is the donated folder {known.Path} under another name: change that folder's size instead")
             : null;
 
     // Device numbers are not compared, because they differ between two mounts of one network share.

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Tracks this node's donated folders: their quotas, availability and free space. Every write is limited by the owner's
+/// Tracks this node's donated folders: their quotas, availability and free space. Every write is limited by the user's
 /// quota and free-space reserve. Thread-safe; calls perform disk I/O.
 /// </summary>
 internal sealed class DonationLedger
@@ -20,8 +20,8 @@ internal sealed class DonationLedger
     private ImmutableArray<Donation> _donations;
 
     /// <summary>
-    /// Loads the donations from the store. <paramref name="stateFolder"/> must be absolute and must exist; its
-    /// subfolder "donation" is the default donation.
+    /// Loads the donated folders from the store. <paramref name="stateFolder"/> must be absolute and exist; its
+    /// subfolder "donation" is the one donated by default.
     /// </summary>
     public DonationLedger(
         DonatedFolderStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
@@ -44,9 +44,9 @@ internal sealed class DonationLedger
     /// </summary>
     /// <param name="quotaBytes">0 or more.</param>
     /// <param name="path">Absolute; null or empty for the default. Created if missing. If the folder belongs to another
-    /// user, the service's own subfolder is used.</param>
-    /// <param name="deadlineMs">Unix time in milliseconds after which excess slices are deleted without waiting for
-    /// other nodes; null to wait indefinitely.</param>
+    /// user, the system service uses its <see cref="ServiceSandbox.Subfolder"/> instead.</param>
+    /// <param name="deadlineMs">Unix time in milliseconds after which slices over the quota are deleted without waiting
+    /// for other nodes; null to wait indefinitely.</param>
     public DonateResult Donate(long quotaBytes, string? path, long? deadlineMs = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(quotaBytes);
@@ -63,7 +63,7 @@ internal sealed class DonationLedger
             if (isGrowing && DonateResult.RejectUnlessPersistent(real) is { } rejection) return rejection;
             var id = _probe.ReadOwnId(real);
             if (known is not null && (id is null || id == known.Id)) return ChangeQuota(known, quotaBytes, deadlineMs);
-            // Another disk of this node has taken the place of the known one, if there is one.
+            // If the path is already registered, another of this node's disks is now mounted there.
             return FindMoved(id) is { } moved ? Move(moved, real, quotaBytes, replaced: known)
                 : Create(quotaBytes, real, replaced: known);
         }
@@ -90,7 +90,7 @@ internal sealed class DonationLedger
             var known = _donations.FirstOrDefault(d => d.Path == folder.Path);
             if (known is null && FindMoved(_probe.ReadOwnId(folder.Path)) is { } moved)
                 return Move(moved, folder.Path, quotaBytes, replaced: null);
-            // A copy of a donation that is still in use becomes a donation of its own.
+            // A copy of a donated folder that is still in use gets a new id.
             var id = known?.Id ?? (folder.Marker is { } old && _accounts.Find(old.Donation) is null
                 ? old.Donation : Guid.NewGuid());
             var marker = DonatedFolderMarkerFile.Create(_self, id) with
@@ -110,10 +110,7 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>
-    /// Returns the existing donated folder that <see cref="Donate"/> would change for this path; null if it would
-    /// create a new one.
-    /// </summary>
+    /// <summary>Returns the donated folder that <see cref="Donate"/> would change for this path, if any.</summary>
     public Donation? Find(string? path)
     {
         var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
@@ -129,9 +126,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Returns the largest quota, in bytes, that a donation at the path (as for <see cref="Donate"/>) could use now:
-    /// its current usage plus the volume's free space, minus the reserve and the unused quotas of other donations.
-    /// Returns 0 if there is no such folder.
+    /// Returns the largest quota, in bytes, that the folder (null: the default) could fill now: its usage plus the
+    /// volume's free space, minus the reserve and other folders' unused quotas. Returns 0 if the volume is not found.
     /// </summary>
     public long GetMaxQuota(string? path)
     {
@@ -172,24 +168,24 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Returns the current status of every donation, oldest first.</summary>
+    /// <summary>Returns the current status of every donated folder, oldest first.</summary>
     public ImmutableArray<DonatedFolderStatus> GetStatus()
     {
         lock (_lock) return [.. _donations.Select(_accounts.ComputeStatus)];
     }
 
-    /// <summary>Returns the current status of a donation; null if it is unknown.</summary>
+    /// <summary>Returns the status of a donated folder; null if it is unknown.</summary>
     public DonatedFolderStatus? GetStatus(Guid id)
     {
         lock (_lock)
-            return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? _accounts.ComputeStatus(donation) : null;
+            return _donations.FirstOrDefault(d => d.Id == id) is { } found ? _accounts.ComputeStatus(found) : null;
     }
 
-    /// <summary>Total quota of the donated folders, except those being given back or on a failing disk.</summary>
+    /// <summary>Total quota, excluding folders being emptied after <c>donate 0</c> or a disk failure.</summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
     /// <summary>
-    /// Chooses a donation with space for a slice: one of <paramref name="preferred"/> (those that already hold the
+    /// Chooses a folder with space for a slice: one of <paramref name="preferred"/> (those that already hold the
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
     public Donation? Choose(
@@ -216,7 +212,9 @@ internal sealed class DonationLedger
                 : null;
     }
 
-    /// <summary>Reserves space for recovery metadata; null if the donation is unavailable or too full.</summary>
+    /// <summary>
+    /// Reserves space for the files that describe a stored model; null if the folder is not writable or too full.
+    /// </summary>
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
@@ -233,7 +231,7 @@ internal sealed class DonationLedger
 
     /// <summary>
     /// Records a write that failed despite apparent free space (out of inodes, over a system quota, or a broken disk).
-    /// The donation reports no space during a backoff that doubles from <paramref name="initialBackoff"/> up to
+    /// The folder accepts no slices during a backoff that doubles from <paramref name="initialBackoff"/> up to
     /// <paramref name="maxBackoff"/>, until <see cref="OnWriteSucceeded"/> resets it.
     /// </summary>
     public void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
@@ -241,22 +239,20 @@ internal sealed class DonationLedger
         lock (_lock) _accounts.BackOff(donation, initialBackoff, maxBackoff);
     }
 
-    /// <summary>
-    /// Records that a slice was written durably, which resets the folder's backoff for failed writes.
-    /// </summary>
+    /// <summary>Resets the folder's write backoff, after a slice was written durably.</summary>
     public void OnWriteSucceeded(Guid donation)
     {
         lock (_lock) _accounts.Find(donation)?.ResetBackoff();
     }
 
-    /// <summary>Adjusts a donation's usage after a file was written (positive) or deleted (negative).</summary>
+    /// <summary>Adjusts a folder's usage after a file was written (positive) or deleted (negative).</summary>
     public void AddUsed(Guid donation, long deltaBytes)
     {
         lock (_lock) _accounts.Find(donation)?.Adjust(deltaBytes, reserved: 0);
     }
 
     /// <summary>
-    /// Measures the donation's disk usage again on the thread pool. Returns the bytes used, or null if the donation is
+    /// Measures a folder's disk usage again on the thread pool. Returns the bytes used, or null if the folder is
     /// unknown, unavailable or unreadable. In the last case, its status reports the error.
     /// </summary>
     public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) =>
@@ -285,7 +281,9 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Removes a donation's deletion deadline. Durable on return.</summary>
+    /// <summary>
+    /// Durably cancels the deadline given to <see cref="Donate"/>, so deletions wait for peers again.
+    /// </summary>
     public void CancelDeadline(Guid id)
     {
         lock (_lock)
@@ -294,9 +292,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Handles a disk failure by emptying every donated folder on the same volume. The folders accept nothing new, and
-    /// their data moves to other nodes. They stay <see cref="DonatedFolderState.Draining"/> until donated again.
-    /// Durable on return. Returns the folders that were not already draining.
+    /// Durably marks every donated folder on a failed disk as <see cref="DonatedFolderState.Draining"/>: it accepts
+    /// nothing new and its data moves elsewhere, until the user runs <c>donate</c> on it again. Returns the newly
+    /// marked folders.
     /// </summary>
     public ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
     {
@@ -329,14 +327,13 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Returns the folder to donate for a path. That is the path itself, unless the system service uses a subfolder of
-    /// its own there.
+    /// Returns the real path, or its <see cref="ServiceSandbox.Subfolder"/> if the service uses that.
     /// </summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
             ? existing : ServiceSandbox.ResolveServiceFolder(RealPaths.Resolve(path));
 
-    /// <summary>Returns the donation with this id if it is no longer at its recorded path.</summary>
+    /// <summary>Returns the donated folder with this id if it is no longer at its recorded path.</summary>
     private Donation? FindMoved(Guid? id) =>
         _donations.FirstOrDefault(d => d.Id == id && _probe.Examine(d).Volume is null);
 
@@ -353,7 +350,7 @@ internal sealed class DonationLedger
         _accounts[donation.Id].Invalidate();
         _accounts[donation.Id].ResetBackoff();
         return CreateResult(
-            DonateOutcome.Moved, donation, $"the donation {old.Path} is now at {path}{DescribeReplaced(replaced)}");
+            DonateOutcome.Moved, donation, $"{old.Path} is now at {path}{DescribeReplaced(replaced)}");
     }
 
     private static string DescribeReplaced(Donation? replaced) => replaced is null ? ""
@@ -387,7 +384,7 @@ internal sealed class DonationLedger
     {
         var (_, fault, volume, _) = _probe.Examine(known);
         if (volume is null)
-            return DonateResult.Reject(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
+            return DonateResult.Reject(DonateOutcome.Away, $"the donated folder {known.Path} is unavailable: {fault}");
         if (_validator.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection)
             return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
@@ -402,13 +399,13 @@ internal sealed class DonationLedger
     {
         if (known is null)
             return DonateResult.Reject(
-                DonateOutcome.NotFound, $"{path} is not a donation of this node: see `weightswarm donations`");
+                DonateOutcome.NotFound, $"{path} is not donated to this node: see `weightswarm donations`");
         var status = _accounts.ComputeStatus(known);
         var isAway = status.State == DonatedFolderState.Away;
-        // A folder that merely cannot be opened is still there to be emptied, unless the owner insists.
+        // A folder that merely cannot be opened is still there to be emptied, unless the user insists.
         if (isAway && (known.Returning || !status.Fault!.IsTemporary))
         {
-            // No order is stored, so nothing is deleted if the disk turns up again.
+            // The request to empty it is not stored, so nothing is deleted if the disk turns up again.
             Remove(known);
             return new DonateResult(
                 DonateOutcome.Forgotten, known,
@@ -419,10 +416,10 @@ internal sealed class DonationLedger
         Save(donation);
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
-            $"giving {known.Path} back: its contents will move to another donation or to other nodes",
+            $"giving {known.Path} back: its contents will move to another donated folder or to other nodes",
             isAway
-                ? $"the folder's data cannot be moved elsewhere: {status.Reason}. To forget the folder instead, " +
-                  "run this command again"
+                ? $"the folder's data cannot be moved elsewhere: {status.Reason}. To forget the folder without " +
+                  "moving its data, run this command again"
                 : "");
     }
 

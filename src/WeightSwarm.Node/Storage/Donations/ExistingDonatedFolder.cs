@@ -2,18 +2,18 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>An existing donated folder that the user wants this node to reuse, as found on disk.</summary>
+/// <summary>An existing donated folder as <c>donate --take-over</c> finds it on disk.</summary>
 /// <param name="Path">Absolute, links resolved.</param>
 /// <param name="Marker">Null if it is missing or damaged.</param>
-/// <param name="UsedBytes">The size of its contents, by blocks.</param>
-/// <param name="CutFiles">See <see cref="DonatedFolderMarkerFile.CutFiles"/>.</param>
-/// <param name="Rejection">The reason that no node could take it over as it is; otherwise null.</param>
+/// <param name="UsedBytes">The disk space allocated to its contents.</param>
+/// <param name="CutFiles">Whether it has one file per slice (<see cref="DonatedFolderMarkerFile.CutFiles"/>).</param>
+/// <param name="Rejection">Why the folder cannot be taken over; null if it can.</param>
 internal sealed record ExistingDonatedFolder(
     string Path, DonatedFolderMarkerFile? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
     /// <summary>
-    /// Returns the real path of the donated folder at a location. If the location itself is not donated but has a
-    /// subfolder created for the system service, returns that subfolder.
+    /// Resolves a path. If it is not a donated folder but has a <see cref="ServiceSandbox.Subfolder"/>, resolves that
+    /// instead.
     /// </summary>
     public static string Locate(string path)
     {
@@ -37,7 +37,7 @@ internal sealed record ExistingDonatedFolder(
             return Reject(DonateResult.Reject(
                 DonateOutcome.NotFound,
                 $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
-                $"`weightswarm ls --wide --from {ShellQuoting.Quote(path)}` finds donations below it"));
+                $"`weightswarm ls --wide --from {ShellQuoting.Quote(path)}` finds donated folders below it"));
         var hasSliceFiles = false;
         var pending = new Stack<string>(DonatedFolderStructure.ListDataFolders(path));
         while (pending.TryPop(out var entry))
@@ -56,12 +56,13 @@ internal sealed record ExistingDonatedFolder(
 
     private static DonateResult? CheckEntry(string entry, string donation)
     {
-        if (FileMetadata.Read(entry) is not { } facts) return null;
+        if (FileMetadata.Read(entry) is not { } metadata) return null;
         // The daemon would write through a link, to wherever the disk's last owner pointed it.
-        if (facts.Kind is not (FileKind.File or FileKind.Folder))
+        if (metadata.Kind is not (FileKind.File or FileKind.Folder))
             return DonateResult.Reject(
                 DonateOutcome.NotOurs,
-                $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
+                $"{entry} is a link or a special file, which WeightSwarm never creates there: move it out of " +
+                donation);
         if (Posix.GetWriteError(entry) is not { } reason) return null;
         var fault = DonatedFolderFault.NotWritable(
             donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));

@@ -14,19 +14,17 @@ internal enum FolderRollbackState
 }
 
 /// <summary>
-/// Detects that a donated folder or the database was restored to an earlier state, using a counter kept in both. It is
-/// incremented when the folder appears, after data is stored and before data is deleted. Used only by the replica loop.
+/// Detects that a donated folder or the database was restored to an earlier state, using a generation counter kept in
+/// both. It is incremented when the folder becomes available, after data is stored and before data is deleted. Used
+/// only by <c>ReplicaLoop</c>.
 /// </summary>
 internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationLedger ledger)
 {
     private readonly HungFolderGuard _runner = new();
-    // Donations whose counter has been incremented since they appeared or last changed.
+    // Folders whose counter has been incremented since they became available or last changed.
     private readonly HashSet<Guid> _upToDate = [];
 
-    /// <summary>
-    /// Detects a rollback by comparing the generation counter from a donated folder's marker file with the one in the
-    /// database. The folder must be available.
-    /// </summary>
+    /// <summary>Compares the marker file's counter with the database's. The folder must be available.</summary>
     public FolderRollbackState Compare(DonatedFolderStatus status)
     {
         var (min, max) = store.GetGenerations(status.Donation.Id);
@@ -46,14 +44,12 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
         MarkChanged(id);
     }
 
-    /// <summary>
-    /// Marks a donated folder as changed, so that the next <see cref="Update"/> increments its generation counter.
-    /// </summary>
+    /// <summary>Makes the next <see cref="Update"/> increment the folder's counter.</summary>
     public void MarkChanged(Guid donation) => _upToDate.Remove(donation);
 
     /// <summary>
-    /// Increments a donated folder's generation counter if the folder has appeared or changed since the last increment.
-    /// A failed write is retried on the next call.
+    /// Increments a folder's counter if the folder has changed or become writable since the last increment. A failed
+    /// write is retried on the next call.
     /// </summary>
     public void Update(DonatedFolderStatus status)
     {
@@ -72,7 +68,7 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
     {
         if (ledger.GetStatus(donation) is not { IsWritable: true } status
             || Compare(status) != FolderRollbackState.InStep)
-            throw new IOException("its donation is unavailable, read-only or waiting to be verified");
+            throw new IOException("the donated folder is unavailable, read-only or waiting to be verified");
         // On a full volume the deletion has to come first.
         if (Increment(status) is { } error && !DiskErrorClassifier.IsNoSpace(error))
             throw new IOException(error.Message, error);

@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Decides when to free donated space after the owner's own files have left too little free space on the volume. Short
+/// Decides when to free donated space after the user's own files have left too little free space on the volume. Short
 /// dips are ignored: data is handed over to peers only after a grace period, and after a further deadline it is deleted
 /// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
 /// because peers cannot make copies while it is stopped.
@@ -27,8 +27,7 @@ internal sealed class LowSpacePolicy(LowDiskSpaceDurationStore store, Clock cloc
     public static long GetGracePeriodMs(TimingProfile timings) => 2 * timings.ReleaseWaitMs;
 
     /// <summary>
-    /// Returns how long peers have to copy data off a nearly full volume before it is deleted anyway: a week in
-    /// production. It starts when the grace period for short dips in free space ends.
+    /// Returns how long after the grace period data is deleted even if no peer has copied it: a week in production.
     /// </summary>
     public static long GetDeadlineMs(TimingProfile timings) => timings.TrashMs;
 

@@ -5,9 +5,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Computes how much data must be removed from a donated folder. All of it must go if the owner is reclaiming the
-/// folder, the node is draining or the disk has failed. Otherwise, enough must go to meet the quota and the volume's
-/// free-space reserve.
+/// Computes how much data must leave a donated folder: all of it after <c>donate 0</c>, a drain of the node or a disk
+/// failure, and otherwise enough to meet the quota and the volume's free-space reserve.
 /// </summary>
 internal static class SpaceToFreeCalculator
 {

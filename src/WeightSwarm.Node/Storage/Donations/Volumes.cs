@@ -14,7 +14,7 @@ internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device,
     public bool IsReadOnly { get; init; }
 
     /// <summary>
-    /// Space kept free for the owner: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
+    /// Space kept free for the user: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
     /// volume.
     /// </summary>
     public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);

@@ -72,7 +72,8 @@ public sealed class DonationAwayTests : IDisposable
 
     [Theory]
     [InlineData(
-        "{\"node\":\"other\",\"donation\":\"7b0f2a3e-0000-0000-0000-000000000000\"}", "belongs to another donation")]
+        "{\"node\":\"other\",\"donation\":\"7b0f2a3e-0000-0000-0000-000000000000\"}",
+        "belongs to another donated folder")]
     [InlineData("not json", "cannot be read")]
     [InlineData("null", "is empty")]
     [InlineData("", "cannot be read")]
