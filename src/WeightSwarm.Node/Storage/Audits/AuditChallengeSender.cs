@@ -26,7 +26,7 @@ internal sealed partial class AuditChallengeSender(
     {
         var copy = request.Copy;
         if (await layouts.GetAsync(copy.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is unavailable");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the model's manifest is unavailable");
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
         var (verdict, answer) = await challenger.ChallengeAsync(
             copy.Holder, challenge, layout, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Challenges nodes that claim to be fetching a slice to prove their reported download progress.</summary>
+/// <summary>Challenges a node with a fetch claim to prove the download progress that it reports.</summary>
 internal sealed partial class FetchProgressChallengeSender(
     ProofChallengeExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
     BackgroundFailureHandler failure,
@@ -29,7 +29,7 @@ internal sealed partial class FetchProgressChallengeSender(
     {
         var claim = request.Claim;
         if (await layouts.GetAsync(claim.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is unavailable");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the model's manifest is unavailable");
         var challenge = new FetchProgressChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts);
         var (answer, _) = await exchange.SendAsync(claim.Holder, request.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);

@@ -83,9 +83,10 @@ internal sealed partial class FetchProgressProofServer(
         }
     }
 
-    [LoggerMessage(3050, LogLevel.Debug, "Too busy to send {Peer} proof of download progress on slice {Slice}")]
+    [LoggerMessage(3050, LogLevel.Debug, "Too busy to prove to {Peer} that slice {Slice} is being downloaded")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3051, LogLevel.Warning, "{Model}: cannot prove download progress on slice {Slice}: {Problem}")]
+    [LoggerMessage(3051, LogLevel.Warning,
+        "{Model}: cannot prove to a peer that slice {Slice} is being downloaded: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

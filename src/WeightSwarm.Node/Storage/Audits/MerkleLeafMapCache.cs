@@ -20,8 +20,7 @@ internal sealed class MerkleLeafMapCache(
     private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceMerkleLeafMap> _cache = [];
 
     /// <summary>
-    /// Returns a model's map from slices to Merkle leaves; null if its manifest is unavailable or does not match its
-    /// catalogue entry.
+    /// Returns a model's map; null if its manifest is unavailable or contradicts its catalogue entry.
     /// </summary>
     public async Task<SliceMerkleLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {

@@ -63,7 +63,7 @@ internal sealed partial class PossessionProofServer(
             var proofs = places.Select(place => PossessionProof.Prove(
                 content.Metainfo, layout, place,
                 replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place)))).ToList();
-            // The challenger does not report its verdict, so this node has to reach it too.
+            // The challenger does not report its verdict, so check the proofs here too.
             if (proofs.Count > 0 && PossessionProof.FindFault(layout, places, proofs) is not null)
                 replicas.ReportFailedAudit(local, challenge.Slice);
             return proofs;
@@ -79,12 +79,12 @@ internal sealed partial class PossessionProofServer(
     }
 
     [LoggerMessage(
-        3001, LogLevel.Debug, "{Peer} sent too many proof-of-possession challenges; not proving slice {Slice}")]
+        3001, LogLevel.Debug, "{Peer} sent too many audit challenges; ignoring the one for slice {Slice}")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3002, LogLevel.Debug, "Ignoring a challenge from {Peer}, which is not a member")]
+    [LoggerMessage(3002, LogLevel.Debug, "Ignoring an audit challenge from {Peer}, which is not in this network")]
     private partial void LogNotMember(string peer);
 
-    [LoggerMessage(3003, LogLevel.Warning, "{Model}: cannot prove slice {Slice}: {Problem}")]
+    [LoggerMessage(3003, LogLevel.Warning, "{Model}: cannot read slice {Slice} for a peer's audit: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Asks other nodes to prove that they store a slice, before this node deletes its own replica of that slice or frees
-/// space to fetch it.
+/// Asks peers to prove that they store a slice, before this node deletes its own replica of it, or deletes other data
+/// to make space for it.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
     MerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,
@@ -29,7 +29,7 @@ internal sealed partial class PreDeletionProofRequester(
         CoreOutput.PossessionChallengeRequest request, CancellationToken cancellation)
     {
         if (await layouts.GetAsync(request.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is not available");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the model's manifest is unavailable");
         var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
         var (verdict, _) = await challenger.ChallengeAsync(
             request.Holder, challenge, layout, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);

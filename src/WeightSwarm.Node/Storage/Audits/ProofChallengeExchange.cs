@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Sends proof challenges to peers and matches responses to the waiting callers. Thread-safe.</summary>
+/// <summary>Sends audit and fetch-progress challenges, and matches answers to callers by nonce. Thread-safe.</summary>
 internal sealed class ProofChallengeExchange(IPeerConnector connector, GossipStreamTable sessions, Clock clock)
 {
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();

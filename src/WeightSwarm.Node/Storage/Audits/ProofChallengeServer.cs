@@ -18,7 +18,7 @@ internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, Backgrou
 
     private sealed record QueuedChallenge(TChallenge Challenge, NodeId Peer, Action<Frame> Send);
 
-    /// <summary>Queues an incoming challenge. Drops it if it exceeds the limits.</summary>
+    /// <summary>Queues a challenge, unless it is malformed, over the peer's rate limit or the queue is full.</summary>
     public void Serve(Challenge message, NodeId peer, Action<Frame> send)
     {
         if (Parse(message) is not { } challenge) return;
@@ -26,7 +26,7 @@ internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, Backgrou
             OnRejected(challenge, peer);
     }
 
-    /// <summary>Parses a challenge. Returns null if it exceeds the limits.</summary>
+    /// <summary>Parses a challenge; null if it is malformed or asks for too much data.</summary>
     protected abstract TChallenge? Parse(Challenge message);
 
     /// <summary>Charges one challenge to the peer's budget. Returns false if the budget is used up.</summary>

@@ -1,16 +1,16 @@
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Rate-limits timed audit challenges, each of which reads and hashes up to 64 MiB. Per peer: a burst of eight, then
-/// one every 90 minutes (1 GiB a day). In total: a burst of 96, then one every five minutes (19 GB a day). Thread-safe.
+/// Rate-limits timed audits (those with a response deadline), which each hash up to 64 MiB. Per peer: a burst of eight,
+/// then one every 90 minutes (1 GiB a day). In total: a burst of 96, then one every five minutes (19 GB a day).
+/// Thread-safe.
 /// </summary>
 internal sealed class TimedAuditRateLimiter(TimeProvider time)
 {
     public const int Burst = 8;
 
     /// <summary>
-    /// Maximum burst of timed audit challenges from all peers together. It equals eight hours of challenges at the
-    /// sustained rate, because audits arrive in three batches a day.
+    /// The burst for all peers together: eight hours' worth, as audits arrive in three daily batches.
     /// </summary>
     public const int TotalBurst = 96;
 

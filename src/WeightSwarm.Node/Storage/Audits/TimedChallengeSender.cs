@@ -20,9 +20,7 @@ internal sealed partial class TimedChallengeSender(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;
 
-    /// <summary>
-    /// Allows one challenge at a time, because checking the answer makes this node read as much data as the peer does.
-    /// </summary>
+    /// <summary>1, because checking an answer makes this node read as much data as the peer does.</summary>
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(

@@ -44,7 +44,7 @@ internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string
 }
 
 /// <summary>
-/// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsComplete</c> is
+/// The result of verifying a model slice. <c>Bad</c> has the bad pieces so far, in order. If <c>IsComplete</c> is
 /// set, the entire slice was read and every other piece is intact.
 /// </summary>
 internal sealed record SliceVerificationResult(
@@ -57,7 +57,7 @@ internal sealed record SliceVerificationResult(
     public int? Repairs { get; init; }
 
     /// <summary>
-    /// The number of pieces per slice that the index <see cref="Slice"/> assumes; null for the model's current number.
+    /// The slice size when the read started, which gives <see cref="Slice"/> its meaning; null for the current size.
     /// </summary>
     public int? PiecesPerSlice { get; init; }
 }

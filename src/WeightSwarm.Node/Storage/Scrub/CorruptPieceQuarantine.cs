@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
 /// Keeps corrupt bytes in their donated folder for later analysis. Uses at most 256 MiB or a tenth of the donated
-/// space, whichever is less, and evicts the oldest first. Respects the owner's quota and free-space reserve. A failure
+/// space, whichever is less, and evicts the oldest first. Respects the user's quota and free-space reserve. A failure
 /// is only logged, because the repair matters more.
 /// </summary>
 internal sealed partial class CorruptPieceQuarantine(
@@ -13,7 +13,10 @@ internal sealed partial class CorruptPieceQuarantine(
 {
     private const long MaxBytes = 256L << 20;
 
-    /// <summary>Copies corrupt bytes to quarantine. Anything that is not a regular file is moved there.</summary>
+    /// <summary>
+    /// Copies the bad pieces' bytes to the quarantine folder. If a folder, link or device has taken the place of a
+    /// model file, moves it there instead.
+    /// </summary>
     public void Add(StoredModelSnapshot model, IEnumerable<BadPiece> bad)
     {
         if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
 /// Detects failing disks. After three bad pieces within a day, or one read error, all donated data on the volume is
-/// moved to other nodes. Missing, truncated, sparse or entirely replaced files are blamed on a person, not the disk:
+/// moved elsewhere. Missing, truncated, sparse or entirely replaced files are blamed on a person, not the disk:
 /// they only trigger a repair and an earlier scrub.
 /// </summary>
 internal sealed partial class DiskHealthMonitor(
@@ -18,9 +18,8 @@ internal sealed partial class DiskHealthMonitor(
     public const int MaxBadPieces = 3;
 
     /// <summary>
-    /// Records the bad pieces (at least one) found in a slice. Returns true if the disk is now considered failing, so
-    /// that its data will move to other nodes. Corrupt pieces count against the disk only once the whole slice has been
-    /// read, since until then a replaced file looks like corruption.
+    /// Records the bad pieces (at least one) found in a slice. Returns true if the disk now counts as failing. Corrupt
+    /// pieces count only once the whole slice has been read, since until then a replaced file looks like corruption.
     /// </summary>
     public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, TimingProfile timings)
     {
@@ -48,8 +47,8 @@ internal sealed partial class DiskHealthMonitor(
     }
 
     /// <summary>
-    /// Handles a disk error during a write, flush or upload: moves all donated data on the volume to other nodes, and
-    /// scrubs it sooner.
+    /// Marks a volume as failing after a disk error during a write, flush or upload. Its donated data is moved
+    /// elsewhere, and is scrubbed more often meanwhile.
     /// </summary>
     public void RecordDiskError(Guid donation, string detail)
     {

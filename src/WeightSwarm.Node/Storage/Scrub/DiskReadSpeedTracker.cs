@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Disk read speeds, measured from the reads that the scrub and `verify` do anyway, so no disk is woken for it.
-/// Thread-safe.
+/// Disk read speeds, measured from the reads that the scrub and <c>verify</c> do anyway, so no disk is woken for
+/// it. Thread-safe.
 /// </summary>
 internal sealed class DiskReadSpeedTracker
 {
@@ -20,7 +20,7 @@ internal sealed class DiskReadSpeedTracker
 
     public void Add(StoredModelSnapshot model, long bytes, long ms)
     {
-        // A model's folder is two levels below its donation.
+        // A model's folder is two levels below its donated folder.
         var donation = model.InPlace ? null : Path.GetDirectoryName(Path.GetDirectoryName(model.Key.Folder));
         Add(donation ?? model.Key.Folder, bytes, ms);
     }

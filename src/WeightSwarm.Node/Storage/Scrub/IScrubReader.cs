@@ -15,7 +15,7 @@ internal enum PathEntryKind
 internal interface IScrubReader
 {
     /// <summary>
-    /// Returns the kind and length of the entry at an absolute path. <paramref name="followLinks"/> is for the owner's
+    /// Returns the kind and length of the entry at an absolute path. <paramref name="followLinks"/> is for the user's
     /// files, which may be symbolic links.
     /// </summary>
     (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks);

@@ -51,7 +51,7 @@ internal sealed class OnDemandModelVerifier(
                         report(new VerificationProgress(model.Content.Entry.Model, done + bytes, total));
                     }
                     var isIntact = reading.Finding.Bad.IsEmpty;
-                    if (!isIntact && HasLeft(model, slice)) continue;
+                    if (!isIntact && HasMoved(model, slice)) continue;
                     bad.AddRange(reading.Finding.Bad);
                     if (!isIntact || model.Suspect.Contains(slice)) damaged.Enqueue(reading.Finding);
                     if (isIntact && model.Suspect.Contains(slice))
@@ -73,11 +73,8 @@ internal sealed class OnDemandModelVerifier(
     private static IEnumerable<int> ListSlices(StoredModelSnapshot model) =>
         model.Held.Slices.Concat(model.Suspect.Slices).Order();
 
-    /// <summary>
-    /// Whether a model slice has moved to another folder since <paramref name="model"/> was captured, and so has been
-    /// deleted from the folder being verified.
-    /// </summary>
-    private bool HasLeft(StoredModelSnapshot model, int slice) =>
+    /// <summary>Whether a slice has moved to another folder since <paramref name="model"/> was captured.</summary>
+    private bool HasMoved(StoredModelSnapshot model, int slice) =>
         held.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));
 
     private async Task RepairAsync(Queue<SliceVerificationResult> damaged)

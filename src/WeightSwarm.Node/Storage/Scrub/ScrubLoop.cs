@@ -8,13 +8,13 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Returns the network's timings; null while they are unknown or scrubbing is not allowed.</summary>
+/// <summary>Returns the network's timing profile, which has the scrub period. Null suspends scrubbing.</summary>
 internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
-/// Re-reads all stored data on schedule and reports corruption. Slices that are due are read in one daily run, which
-/// starts when other nodes are due to audit this one. One piece is read at a time, round-robin across volumes. Routine
-/// reads have idle I/O priority; urgent ones do not, or a busy machine would keep a suspect slice out of service.
+/// Re-reads all stored data on schedule and reports corruption. Due slices are read in one daily run, timed to coincide
+/// with peers' audits of this node. One piece is read at a time, round-robin across volumes. Routine reads have idle
+/// I/O priority. Urgent ones do not, because a suspect slice is not served until it has been read.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
@@ -72,9 +72,9 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Refreshes the list of model slices to scrub, and reports missing and truncated files. The full check runs once a
-    /// day. In between, the database is queried only after a change, and only a sample of the files is checked unless
-    /// one of them is missing.
+    /// Refreshes the scrub queues, and reports missing and truncated files. All file sizes are checked once a day, and
+    /// otherwise only a sample, unless it has a missing file. Between daily runs, idle queues are rebuilt only when the
+    /// stored slices change or a re-read is requested.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, TimingProfile timings)
     {
@@ -180,8 +180,7 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Starts reading the volume's next due slice if no read is in progress. Returns whether there is something to
-    /// read.
+    /// Ensures that a volume has a slice being read, starting the next due one; false if none is due.
     /// </summary>
     private bool TryStartReading(VolumeScrubState lane)
     {
@@ -232,7 +231,7 @@ internal sealed partial class ScrubLoop(
         if (finding.Bad.IsEmpty && !reading.Model.Suspect.Contains(reading.Slice)) return;
         await held.ReportFindingAsync(finding);
         _surveyedMs = null;
-        // The slice is due again at once, and the shortage needs time to pass.
+        // The slice is due again at once, so wait for whatever prevented the read to pass.
         if (finding.Bad.Any(bad => bad.IsInconclusive))
             lane.NotBeforeMs = clock.Now.MonotonicMs + PauseMs;
     }

@@ -23,10 +23,7 @@ internal static class ScrubSchedule
     /// <summary>Returns the maximum time between two reads of a slice if the disk keeps up, in milliseconds.</summary>
     public static long GetMaxIntervalMs(long periodMs) => periodMs / 6 * 7;
 
-    /// <summary>
-    /// Returns how long a volume is scrubbed more often after a fault, in milliseconds: one day if the scrub period
-    /// is 30 days.
-    /// </summary>
+    /// <summary>Returns how long a fault keeps a volume suspect: 1/30 of the scrub period, in milliseconds.</summary>
     public static long GetSuspectPeriodMs(long periodMs) => periodMs / 30;
 
     /// <summary>
@@ -47,10 +44,9 @@ internal static class ScrubSchedule
     }
 
     /// <summary>
-    /// Returns a slice's due time if it should be scrubbed now, otherwise null. Scrubs are batched daily, so a slice
-    /// normally must have been due by <paramref name="runMs"/>, the scheduled start of the latest batch, even if that
-    /// batch was missed. A slice does not wait for a batch if its last read time is unknown or its volume has faults.
-    /// Times are Unix milliseconds.
+    /// Returns a slice's due time if it should be scrubbed now, otherwise null. <paramref name="runMs"/> is the
+    /// scheduled start of the latest daily run, and a slice that fell due after it waits for the next. A slice does not
+    /// wait if it is urgent, its last read time is in the future or its volume is suspect. Times are Unix milliseconds.
     /// </summary>
     public static long? GetDueMsIfReady(SliceToScrub item, long periodMs, long runMs, long nowMs, bool suspect)
     {

@@ -2,12 +2,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>A slice on disk, as input to the scrub schedule.</summary>
-/// <param name="Key">The model and its folder.</param>
-/// <param name="Slice">The slice index.</param>
-/// <param name="Bytes">Its size.</param>
-/// <param name="VerifiedMs">When it was fetched or added, and so first verified, in Unix milliseconds.</param>
-/// <param name="ReadMs">When it was last scrubbed, in Unix milliseconds; 0 to scrub it first; null if never.</param>
+/// <summary>
+/// A model slice on disk, as input to the scrub schedule. <c>VerifiedMs</c> is when it was fetched or added.
+/// <c>ReadMs</c> is when it was last scrubbed: null if never, or 0 to mark it urgent. Times are Unix milliseconds.
+/// </summary>
 internal sealed record SliceToScrub(LocalModelKey Key, int Slice, long Bytes, long VerifiedMs, long? ReadMs)
 {
     /// <summary>When the whole slice was last known to be intact, in Unix milliseconds.</summary>

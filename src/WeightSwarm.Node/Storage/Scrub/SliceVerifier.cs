@@ -27,7 +27,9 @@ internal sealed class SliceVerifier
         _leaves = new byte[model.Content.Metainfo.PieceLength / PieceLength.LeafBytes * Hash256.Size];
     }
 
-    /// <summary>Resumes verifying a model slice where an earlier scrub stopped, or starts at its beginning.</summary>
+    /// <summary>
+    /// Starts at <paramref name="cursor"/> if that is inside the slice, otherwise at its first piece.
+    /// </summary>
     public static SliceVerifier Resume(
         StoredModelSnapshot model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
     {
@@ -43,7 +45,6 @@ internal sealed class SliceVerifier
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
     public long StartedMs { get; }
     public bool IsDone => Piece == _end;
-    /// <summary>The result of verifying the slice so far.</summary>
     public SliceVerificationResult Finding => new(_model.Key, Slice, [.. _bad], IsDone)
     {
         Repairs = _model.Repairs,

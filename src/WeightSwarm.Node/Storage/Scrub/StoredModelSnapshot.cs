@@ -7,25 +7,22 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <summary>An immutable snapshot of a model that has data on this node's disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Content">Entry, manifest and metainfo.</param>
-/// <param name="Donation">The donation that holds it; null for the owner's own files.</param>
-/// <param name="Files">Its on-disk files.</param>
+/// <param name="Donation">The donated folder's id; null for the user's own files.</param>
+/// <param name="Files">The layout of the files on disk.</param>
 /// <param name="Root">The folder that their paths are relative to.</param>
 /// <param name="Held">The verified, advertised slices.</param>
-/// <param name="Suspect">Formerly held slices awaiting re-verification.</param>
-/// <param name="Repairing">Formerly held slices whose bad pieces are being fetched.</param>
+/// <param name="Suspect">Slices that may be corrupt, and are not advertised until verified again.</param>
+/// <param name="Repairing">Corrupt slices whose bad pieces are being fetched.</param>
 internal sealed record StoredModelSnapshot(
     LocalModelKey Key, ValidatedModelMetadata Content, Guid? Donation, ModelDiskLayout Files, string Root,
     SliceSet Held, SliceSet Suspect, SliceSet Repairing)
 {
-    /// <summary>
-    /// The number of slice repairs so far. Used to recognise verification results that a later repair has made
-    /// obsolete.
-    /// </summary>
+    /// <summary>The number of repairs so far, used to recognise verification results that are out of date.</summary>
     public int Repairs { get; init; }
 
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
-    /// <summary>Whether the model is served from the owner's own files, which are never written to.</summary>
+    /// <summary>Whether the model is served from the user's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;
 }
 
@@ -36,7 +33,7 @@ internal interface IStoredModelSource
 
     /// <summary>
     /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised and the
-    /// BitTorrent engine has dropped its bad pieces.
+    /// torrent engine has dropped its bad pieces.
     /// </summary>
     Task ReportFindingAsync(SliceVerificationResult finding);
 }

@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 
 internal interface ISystemLoadGauge
 {
-    /// <summary>Whether tasks are waiting for the disk or the CPU. Thread-safe.</summary>
+    /// <summary>Whether processes on this machine are waiting for the disk or the CPU. Thread-safe.</summary>
     bool IsBusy { get; }
 }
 

@@ -33,9 +33,7 @@ internal sealed class VolumeScrubState
     /// </summary>
     public void StartListing() => (_ready, _keepsReading, Bytes, IsSuspect) = (new(), false, 0, false);
 
-    /// <summary>
-    /// Counts a slice in the volume's size, and queues it for scrubbing unless <paramref name="dueMs"/> is null.
-    /// </summary>
+    /// <summary>Adds a slice's size to <see cref="Bytes"/>, and queues the slice if it has a due time.</summary>
     public void Add(StoredModelSnapshot model, SliceToScrub item, long? dueMs)
     {
         Bytes += item.Bytes;
