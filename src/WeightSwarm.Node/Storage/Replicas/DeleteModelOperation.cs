@@ -10,7 +10,7 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Deletes a model from all donated folders at the owner's request, without proof of other replicas. First stops
+/// Deletes a model from all donated folders at the user's request, without proof of other replicas. First stops
 /// advertising it and stores the request, so missing data is never advertised and the deletion resumes after a crash or
 /// when a disk comes back. Files are only unlinked, so other hard links keep their data.
 /// </summary>
@@ -39,7 +39,7 @@ internal sealed partial class DeleteModelOperation(
         holdings.PublishCapacity();
         await loader.UnloadAsync(model, stopping);
         store.Models.MarkForDeletion(model);
-        // A move to another donation stops after its current write.
+        // A move to another donated folder stops after its current write.
         if (replica is not null) await Task.Run(() => replica.WriteLock.EnterScope().Dispose(), stopping);
         foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
         store.Entries.Remove(model);
@@ -75,7 +75,7 @@ internal sealed partial class DeleteModelOperation(
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
             _retryAtMs = clock.Now.MonotonicMs + RetryMs;
-            warnings.SetFileError(key.Folder, $"{key.Folder} cannot be deleted yet", e);
+            warnings.SetFileError(key.Folder, $"{key.Folder} could not be deleted (will retry)", e);
         }
         await ledger.RecountAsync(id, stopping);
     }

@@ -15,13 +15,13 @@ using WeightSwarm.Node.Storage.Replicas.Moves;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Gives donated space back to its owner: plans moves to other donations, tells the planner how much more to free, and
-/// unregisters a donated folder once it is empty. <para> The folder may hold models that were removed from the
-/// catalogue. No peer will copy them, so waiting would never end, but removal from the catalogue does not authorise
-/// deletion. Their files are left to the owner. So are spare copies of a model that this node serves from another
-/// folder, because the network does not know about them. If a model is withdrawn after the owner asked for the space
-/// back, the node waits for the owner to decide. </para>
+/// Frees space that the user no longer donates: plans moves to other donated folders, asks the planner to move the rest
+/// to peers, and unregisters a folder once it is empty.
 /// </summary>
+/// <remarks>No peer will copy a model that has left the catalogue, but that does not authorise deleting it, so its
+/// files are left to the user. The same goes for a spare copy of a model served from the user's own files, which the
+/// network does not know about. If a model is withdrawn after <c>donate 0</c>, the node waits for the user to
+/// decide.</remarks>
 internal sealed partial class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
@@ -31,10 +31,10 @@ internal sealed partial class DonatedSpaceReclaimer(
 {
     private const int MaxListed = 5;
 
-    // For each returning donation, the monotonic time (ms) since which it has held only unlisted models.
+    // For each folder being given back, the monotonic time (ms) since which it has held only unlisted models.
     private readonly Dictionary<Guid, long> _onlyUnlistedSinceMs = [];
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
-    // Donations whose usage is final: filled holes are punched and identical files are merged.
+    // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
@@ -67,8 +67,9 @@ internal sealed partial class DonatedSpaceReclaimer(
     }
 
     /// <summary>
-    /// Whether a donated folder's disk usage is reliable enough to enforce its quota. Copying a folder can expand its
-    /// sparse files and hard links, which inflates the usage until the first scan and deduplication have finished.
+    /// Whether a donated folder's disk usage is final, so that its quota can be enforced. If the user copied the
+    /// folder, its holes and hard links may have been expanded, which inflates the usage until the first scan and
+    /// deduplication have finished.
     /// </summary>
     public bool IsMeasured(DonatedFolderStatus status)
     {
@@ -86,8 +87,8 @@ internal sealed partial class DonatedSpaceReclaimer(
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
-    /// Flags the catalogued models that must move to other nodes because the owner wants their donated folder back
-    /// (<see cref="ModelFolderFlag.Handover"/>). Call it before updating which models are in the catalogue.
+    /// Sets <see cref="ModelFolderFlag.Handover"/> on the catalogued models in folders that are being given back. Call
+    /// before <see cref="ReplicaReconciler"/> runs, so that a model withdrawn since <c>donate 0</c> is still flagged.
     /// </summary>
     public void MarkHandovers()
     {
@@ -104,7 +105,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         }
     }
 
-    /// <summary>Unregisters the donated folders that their owner asked to have back and are now empty.</summary>
+    /// <summary>Unregisters each folder that is being given back, once it is empty.</summary>
     public async Task FinishReturnAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
@@ -114,10 +115,7 @@ internal sealed partial class DonatedSpaceReclaimer(
             await FinishReturnAsync(status, timings, stopping);
     }
 
-    /// <summary>
-    /// Immediately deletes incomplete data in a donated folder that the owner wants back, and unregisters the folder
-    /// once it is empty.
-    /// </summary>
+    /// <summary>Deletes a folder's incomplete data, and unregisters the folder once it is empty.</summary>
     private async Task FinishReturnAsync(DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
     {
         var donation = status.Donation;
@@ -134,9 +132,9 @@ internal sealed partial class DonatedSpaceReclaimer(
     }
 
     /// <summary>
-    /// Stops managing a donated folder's remaining models if no peer will copy any of them, as when they are not in the
-    /// catalogue. Keeps their files and returns their descriptions. Waits a while first, because catalogue entries
-    /// arrive some time after startup.
+    /// If only models that no peer will copy remain in a folder, forgets them so that it can be given back. Keeps their
+    /// files, and returns a line of text about each. Waits a while first, because catalogue entries arrive some time
+    /// after startup.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(
         DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
@@ -177,16 +175,16 @@ internal sealed partial class DonatedSpaceReclaimer(
             && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
 
     /// <summary>
-    /// Finds a copy of the same model in the owner's own files that has every slice stored in <paramref name="local"/>;
-    /// null if there is none.
+    /// Returns the model as served from the user's own files, if they cover every slice in <paramref name="local"/>;
+    /// otherwise null.
     /// </summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
             && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>
-    /// Whether a donated folder cannot be returned to its owner yet because of this model. That is so while the model
-    /// has work in progress or slices in the trash, or is waiting for the owner's deadline or decision.
+    /// Whether a model keeps its donated folder from being given back: it has work in progress or trash, a deletion
+    /// deadline is set, or it was withdrawn during the handover and awaits the user's decision.
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {
@@ -200,7 +198,7 @@ internal sealed partial class DonatedSpaceReclaimer(
             && store.Models.Marks.Has(local.Key, ModelFolderFlag.Handover);
     }
 
-    /// <summary>Removes a model's folder from the database and the BitTorrent engine. No files are touched.</summary>
+    /// <summary>Removes a model's folder from the database and the torrent engine. No files are touched.</summary>
     private async Task<string> LeaveBehindAsync(LocalModelFolder local, CancellationToken stopping)
     {
         var name = store.Entries.Get(local.Key.Model)?.Model ?? local.Key.Model.ToString();
@@ -215,11 +213,10 @@ internal sealed partial class DonatedSpaceReclaimer(
         var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
         var listed = string.Join(", ", left.Take(MaxListed)) + more;
         warnings.Set(new ReplicaWarnings.LeftoverFilesWarningKey(path),
-            $"{path} is no longer donated, but these files were kept because no other node can take them over: " +
-            $"{listed}",
-            $"They may be the last copy: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
-            "`weightswarm " +
-            $"donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again",
+            $"{path} is no longer donated, but these models were left in it because no other node can copy them: " +
+            listed,
+            $"These may be the last copies: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
+            $"`weightswarm donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again",
             isResolved: () => !DonatedFolderStructure.HasModels(path));
         LogFilesLeft(path, listed);
     }
@@ -227,6 +224,6 @@ internal sealed partial class DonatedSpaceReclaimer(
     [LoggerMessage(2080, LogLevel.Information, "{Path} is no longer donated: this node stores nothing there")]
     private partial void LogReturned(string path);
 
-    [LoggerMessage(2081, LogLevel.Warning, "{Path} is no longer donated; these files remain there: {Models}")]
+    [LoggerMessage(2081, LogLevel.Warning, "{Path} is no longer donated; these models remain there: {Models}")]
     private partial void LogFilesLeft(string path, string models);
 }

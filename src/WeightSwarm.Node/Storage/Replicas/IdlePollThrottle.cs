@@ -3,9 +3,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Makes an idle node check its local replicas less often, because each periodic check visits every model. Every second
-/// check runs at 400 models, and every tenth at 2,000 or more. None is skipped after a donated folder's status has
-/// changed.
+/// Skips polls of <see cref="ReplicaStatePoller"/> on an idle node, because each visits every model. With 400 models
+/// one poll in two runs, and with 2,000 or more one in ten. A change in a donated folder's status always causes a poll.
 /// </summary>
 internal sealed class IdlePollThrottle
 {

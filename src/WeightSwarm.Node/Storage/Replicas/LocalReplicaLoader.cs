@@ -10,14 +10,17 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
+/// <summary>
+/// Loads the models that the database lists into the <see cref="ReplicaTable"/> and the torrent engine, and unloads
+/// them. Never modifies model files.
+/// </summary>
 internal sealed partial class LocalReplicaLoader(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents, EmptyReplicaCreator opener, UserFileSeeder inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
     /// <summary>
-    /// Starts serving a model from the location that has the most of it: one of the owner's own folders, or the donated
+    /// Starts serving a model from the location that has the most of it: one of the user's own folders, or the donated
     /// folders taken together. Ties go to the location with the fewest changed files. Returns false after an error that
     /// is worth retrying.
     /// </summary>

@@ -50,7 +50,10 @@ internal sealed class OnDemandDiskScanner(
         return true;
     }
 
-    /// <summary>Starts the requested scans, and returns whether any work remains.</summary>
+    /// <summary>
+    /// Starts the scans that <see cref="FolderScanState.IsRequested"/> asks for, of one model or (null) all. Returns
+    /// whether any work remains.
+    /// </summary>
     private bool ContinueScans(Hash256? only, CancellationToken stopping)
     {
         var folders = table.ListFolders().Where(each => Includes(only, each.Folder.Key)).ToList();

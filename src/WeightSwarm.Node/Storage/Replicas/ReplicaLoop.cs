@@ -13,15 +13,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Carries out the replication planner's decisions in the BitTorrent engine, and advertises the resulting slices.
-/// <para> The data may be the last copy of a model. Safety depends on ordering: a crash between any two of the steps
-/// below loses nothing and advertises nothing that is missing. </para> <para> Adding a slice: reserve space; obtain the
-/// manifest and .torrent and check that they agree; fetch and hash-verify the pieces; flush and fsync the files and
-/// their parent folders; record the slice in the store; advertise it. </para> <para> Removing a slice: withdraw it from
-/// the network, then from the store; have the engine close its files; delete the data only if its deletion was approved
-/// and its time in the trash has expired. The owner's own files are never modified or deleted. </para> Work items run
-/// one at a time, in order. Slow operations (getting metadata from peers, disk scans, fsync) run in the background and
-/// queue their results.
+/// The single-threaded event loop that owns this node's replicas: it carries out the replication planner's decisions in
+/// the torrent engine, and advertises the resulting slices. <para>The data may be the last copy of a model, so steps
+/// are ordered such that a crash loses nothing and advertises nothing that is missing.</para> <para>Adding a slice:
+/// reserve space; obtain the manifest and .torrent and check that they agree; fetch and verify the pieces; fsync the
+/// files and their parent folders; record the slice in the database; advertise it.</para> <para>Removing a slice:
+/// withdraw it from the network, then from the database; close its files in the engine; delete the data only if its
+/// deletion was approved and its time in the trash has expired. The user's own files are never modified or
+/// deleted.</para> Work items run one at a time, in order. Slow operations (getting metadata from peers, disk scans,
+/// fsync) run in the background and queue their results.
 /// </summary>
 internal sealed class ReplicaLoop(
     ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
@@ -45,7 +45,7 @@ internal sealed class ReplicaLoop(
         finally
         {
             queue.Close();
-            // The current item may be writing to a donation or to the database, which is closed next. The timeout is
+            // The current item may be writing to a disk or to the database, which is closed next. The timeout is
             // for a disk that hangs.
             if (stopping.IsCancellationRequested)
                 await processing.WaitAsync(_stopTimeout, CancellationToken.None)
@@ -120,10 +120,10 @@ internal sealed class ReplicaLoop(
         ReplicaWorkQueue.CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
         ReplicaWorkQueue.DialBackRequested called => DialBackAsync(called, stopping),
         ReplicaWorkQueue.PollReplicasRequest => update.RunAsync(stopping),
-        _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
+        _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of work item"),
     };
 
-    /// <summary>Passes the work's result or failure to the waiting caller, so that the loop continues.</summary>
+    /// <summary>Completes the caller's task. An I/O or engine error fails that task instead of this loop.</summary>
     private static async Task CompleteAsync(TaskCompletionSource done, Task work)
     {
         try
@@ -137,8 +137,8 @@ internal sealed class ReplicaLoop(
         }
     }
 
-    // The core may act on a new entry before the next pass sees it, so fetches and releases reconcile their model
-    // first.
+    // The planner may act on a new catalogue entry before the next poll sees it, so fetches and deletions reconcile
+    // their model first.
     private async Task StartFetchAsync(ReplicaWorkQueue.StartFetchRequest start, CancellationToken stopping)
     {
         await reconciler.RunAsync(start.Model, stopping);
@@ -156,7 +156,7 @@ internal sealed class ReplicaLoop(
     {
         await reconciler.RunAsync(evict.Model, stopping);
         if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
-        // With the old demands, the core would free the same space again.
+        // With the old requests, the planner would free the same space again.
         update.PublishDemands();
         holdings.PublishEvictionEnded(evict.Model, evict.Slice);
     }

@@ -24,16 +24,11 @@ internal sealed partial class ReplicaReconciler(
 
     private readonly Dictionary<Hash256, LastReconciledState> _applied = [];
 
-    /// <summary>
-    /// A model's state when it was last checked for loading or unloading, kept to detect changes. Also has the
-    /// monotonic time at which to retry a failure.
-    /// </summary>
+    /// <summary>A model's state when it was last reconciled, and when to retry a failure (monotonic ms).</summary>
     private readonly record struct LastReconciledState(
         ModelCatalogueStatus Listing, Entry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
-    /// <summary>
-    /// Loads, seeds or unloads every local model, according to the database and its status in the network's catalogue.
-    /// </summary>
+    /// <summary>Reconciles every local model with the database and the catalogue.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await UnloadUnprovableAsync(stopping);
@@ -47,9 +42,7 @@ internal sealed partial class ReplicaReconciler(
         }
     }
 
-    /// <summary>
-    /// Loads, seeds or unloads one local model, according to the database and its status in the network's catalogue.
-    /// </summary>
+    /// <summary>Reconciles one model, if it is local.</summary>
     public async Task RunAsync(Hash256 model, CancellationToken stopping)
     {
         if (store.Models.ListIds().Contains(model))
@@ -67,7 +60,7 @@ internal sealed partial class ReplicaReconciler(
     {
         var (key, donation, _, files) = rebuild.Local;
         var loaded = table.Models.GetValueOrDefault(key.Model);
-        // A model is served either from the owner's files or from donations.
+        // A model is served either from the user's files or from donated folders.
         if (loaded is not null && (loaded.InPlace || donation is null)) return;
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
@@ -78,9 +71,7 @@ internal sealed partial class ReplicaReconciler(
         await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
     }
 
-    /// <summary>
-    /// Moves local replicas to a new network; see <see cref="ReplicaWorkQueue.ReplaceNetworkAsync"/>.
-    /// </summary>
+    /// <summary>Carries out <see cref="ReplicaWorkQueue.ReplaceNetworkAsync"/>.</summary>
     public async Task ReplaceNetworkAsync(ReplicaWorkQueue.SwitchNetworkRequest work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
@@ -97,8 +88,8 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>
-    /// Unloads the models whose stored .torrent has been lost. Without it they can be neither served nor verified, so
-    /// they must not count as copies. They are loaded again once the file has been replaced.
+    /// Stops serving each model whose stored .torrent is lost, because its replicas cannot be verified and must not
+    /// count. The model is loaded again once the .torrent has been replaced.
     /// </summary>
     private async Task UnloadUnprovableAsync(CancellationToken stopping)
     {
@@ -131,9 +122,7 @@ internal sealed partial class ReplicaReconciler(
             isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>
-    /// Whether a model is either loaded or known to be in an unavailable folder. Any other model must be loaded again.
-    /// </summary>
+    /// <summary>Whether the <see cref="ReplicaTable"/> lists a model, as loaded or as unavailable.</summary>
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 

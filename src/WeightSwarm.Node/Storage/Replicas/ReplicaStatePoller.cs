@@ -13,9 +13,9 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Once a second, polls the replica state that raises no events: volumes, download origins, BitTorrent v1 torrents,
-/// fetch progress, duplicate files and space to be freed. <see cref="IdlePollThrottle"/> skips polls on a large, idle
-/// node.
+/// The periodic work of <see cref="ReplicaLoop"/>. Once a second it checks the disks, updates web seeds and v1
+/// torrents, reports fetch progress, deduplicates files and frees space. <see cref="IdlePollThrottle"/> skips polls on
+/// a large, idle node.
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
@@ -30,13 +30,13 @@ internal sealed class ReplicaStatePoller(
     private const int PlansPerRecount = 60, PlansPerLargeRecount = 24 * 60, ManyModels = 100;
 
     private readonly IdlePollThrottle _throttle = new();
-    // The network's timings as of the last release demand.
+    // The network's timings as of the last poll.
     private TimingProfile? _timings;
     private bool _isClockSuspect;
     private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
-    /// <summary>Makes sure that the next poll is not skipped.</summary>
+    /// <summary>Keeps <see cref="IdlePollThrottle"/> from skipping the next poll.</summary>
     public void OnActivity() => _throttle.OnActivity();
 
     public async Task RunAsync(CancellationToken stopping)
@@ -62,7 +62,7 @@ internal sealed class ReplicaStatePoller(
             await torrents.LiftBansAsync(replica, stopping);
         }
         merger.Update(stopping);
-        await ReleaseAsync(stopping);
+        await FreeSpaceAsync(stopping);
         // Off the loop, because a check may touch a disk that hangs.
         if (_clearing.IsCompleted && warnings.All.Count > 0) _clearing = Task.Run(warnings.ClearResolved, stopping);
         holdings.PublishCapacity();
@@ -77,13 +77,13 @@ internal sealed class ReplicaStatePoller(
         foreach (var replica in table.Models.Values) Scan(replica, stopping);
     }
 
-    /// <summary>Starts the scans of a model's folders that are due.</summary>
+    /// <summary>Starts any due scans of a model's folders for slices that the database does not list.</summary>
     public void Scan(LocalReplica replica, CancellationToken stopping) =>
         scanner.Update(replica, (_timings ?? TimingProfile.Real).PlanMs, stopping);
 
     /// <summary>
-    /// Stops moving this node's replicas to other nodes, and restores the model slices already put in the trash.
-    /// Returns their number. Requests to free space are withdrawn first, or the slices would be deleted again.
+    /// After a drain is cancelled, withdraws its requests to free space and then restores the slices that it put in the
+    /// trash. In the other order they would be deleted again. Returns their number.
     /// </summary>
     public int EndDrain()
     {
@@ -91,16 +91,14 @@ internal sealed class ReplicaStatePoller(
         return trash.RestoreDrained();
     }
 
-    /// <summary>
-    /// Tells the protocol state machine how much disk space must be freed, without waiting for the next poll.
-    /// </summary>
+    /// <summary>Tells the planner how much space must be freed, without waiting for the next poll.</summary>
     public void PublishDemands()
     {
         if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
     }
 
-    /// <summary>Plans how to free space, deletes expired trash, and unregisters folders the owner took back.</summary>
-    private async Task ReleaseAsync(CancellationToken stopping)
+    /// <summary>Frees donated space: moves slices, empties trash, and unregisters emptied folders.</summary>
+    private async Task FreeSpaceAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(
             core => (core is null ? TimingProfile.Real : core.Charter?.Policy.Timings,

@@ -28,7 +28,7 @@ internal sealed class StartupFetchGate(
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or Torrent.TorrentEngineException)
             {
-                // Retried on the next tick. The core stops waiting when its quiet period ends.
+                // Retried on the next tick. The planner stops waiting when its quiet period ends.
                 continue;
             }
             // After a switch of networks, the search must be repeated with the new catalogue.

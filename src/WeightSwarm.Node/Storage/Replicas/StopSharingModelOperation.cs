@@ -9,14 +9,17 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Slices
-/// in donated folders are deleted once peers prove that they have replicas, or at once if the owner requests deletion.
+/// Stops sharing a model at the user's request. The user's own files are left unchanged and no longer served. Slices
+/// in donated folders are deleted once peers prove that they have replicas, or at once if the user requests deletion.
 /// </summary>
 internal sealed class StopSharingModelOperation(
     NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, UserFileSeeder inPlace,
     DonatedDataEraser eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
-    /// <summary>Immediately stops serving the owner's files, cancels fetches and clears the model's warnings.</summary>
+    /// <summary>
+    /// Stops serving the user's own files, cancels fetches and clears the model's warnings.
+    /// <paramref name="deleteFiles"/> also deletes the model from donated folders now.
+    /// </summary>
     public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
     {
         await inPlace.ForgetAsync(model, stopping);
@@ -30,7 +33,7 @@ internal sealed class StopSharingModelOperation(
         warnings.ClearModel(model);
     }
 
-    /// <summary>Deletes the folders of unshared models once they hold nothing but incomplete data.</summary>
+    /// <summary>Deletes the folders of models that are no longer shared, once only incomplete data is left.</summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
         foreach (var model in store.Unshared.List())
@@ -39,8 +42,7 @@ internal sealed class StopSharingModelOperation(
     }
 
     /// <summary>
-    /// Returns a request to free the space that models the owner has stopped sharing take up in a donated folder; null
-    /// if there are none.
+    /// Returns a request to empty a donated folder of the models that are no longer shared; null if it has none.
     /// </summary>
     public FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status)
     {

@@ -68,8 +68,7 @@ internal sealed class TorrentEngineEventHandler(
     }
 
     /// <summary>
-    /// Applies the BitTorrent engine's check of a model's folders: slices with missing pieces are no longer advertised,
-    /// and are verified and repaired.
+    /// After the engine has checked a model's files, marks each held slice that lacks pieces as suspect.
     /// </summary>
     private async Task OnTorrentCheckedAsync(LocalReplica replica, CancellationToken stopping)
     {

@@ -7,8 +7,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Handles requests to free space used by models that are not in the catalogue. No node copies such models, so waiting
-/// for other replicas would never end. They stay until the owner deletes them or the owner's deadline passes.
+/// Frees space used by models that are not in the catalogue. No node copies them, so waiting for other replicas would
+/// never end. They stay until the user deletes them or a deadline set by the user passes.
 /// </summary>
 internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
 {
@@ -17,17 +17,16 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
-    /// Applies requests to free space to the models that are not in the catalogue. Their slices go to the trash if the
-    /// owner's deadline has passed, and are otherwise marked as waiting for the owner to delete them.
-    /// <paramref name="demands"/> must be all current requests; <paramref name="nowMs"/> is Unix time, or null if the
-    /// clock may be wrong.
+    /// Puts the slices that must go in the trash if the request's deadline has passed, and otherwise marks them as a
+    /// <see cref="BlockedSliceDeletion"/>. <paramref name="demands"/> must be all current requests;
+    /// <paramref name="nowMs"/> is Unix time, or null if the clock may be wrong.
     /// </summary>
     public void Update(IEnumerable<FreeUpSpaceRequest> demands, long? nowMs)
     {
         Dictionary<LocalReplica, BlockedSliceDeletion> blocked = [];
         foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
         {
-            // A low-space deadline is automatic, not set by the owner.
+            // A low-space deadline is automatic, not set by the user.
             var isOverdue = demand.Reason != SliceDeletionReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
             foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
@@ -39,8 +38,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;
 
     /// <summary>
-    /// Selects the slices of uncatalogued models that must be deleted to free the requested space. Assumes that
-    /// catalogued models are removed first, since other nodes can take them over.
+    /// Selects uncatalogued slices for the space that catalogued ones, which peers can copy, would not free.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(FreeUpSpaceRequest demand)
     {

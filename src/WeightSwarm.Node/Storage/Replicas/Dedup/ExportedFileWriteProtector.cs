@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// <summary>Makes read-only exported files writable while a slice in them is fetched or repaired.</summary>
 internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
 {
-    /// <summary>Makes a slice's files writable. Call before asking the BitTorrent engine for its pieces.</summary>
+    /// <summary>Makes a slice's files writable. Call before the engine starts downloading into them.</summary>
     public static void Unprotect(LocalReplica replica, int slice)
     {
         foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, slice))

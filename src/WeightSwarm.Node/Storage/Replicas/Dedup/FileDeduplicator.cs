@@ -8,9 +8,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>
-/// Replaces identical files in a donated folder with hard links; duplicates come from concurrent fetches or earlier
-/// versions. Both files are compared on disk first, so a good file is never replaced by a corrupt one. The replacement
-/// is a single rename, so a crash never leaves a model without the file.
+/// Replaces identical files in a donated folder with hard links. Duplicates come from concurrent fetches or older
+/// releases of the daemon. The files are compared on disk first, so a good one is never replaced by a corrupt one. The
+/// replacement is a single rename, so a crash never leaves a model without the file.
 /// </summary>
 internal sealed partial class FileDeduplicator(
     ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,
@@ -22,8 +22,8 @@ internal sealed partial class FileDeduplicator(
     private sealed record Candidate(DeduplicationCandidateFile File, IReadOnlyList<DeduplicationCandidateFile> Alike);
 
     /// <summary>
-    /// Starts comparing the files of one model that has gained slices since its last check. The duplicates are queued
-    /// as <see cref="ReplicaWorkQueue.FilesCompared"/>.
+    /// Picks a model with newly stored slices, and starts comparing its files with the files that have the same hash.
+    /// The result is queued as <see cref="ReplicaWorkQueue.FilesCompared"/>.
     /// </summary>
     public void Update(CancellationToken stopping)
     {
@@ -72,7 +72,7 @@ internal sealed partial class FileDeduplicator(
     public bool IsPending(Guid donation) => !gate.IsPaused && table.ListFolders(donation).Exists(
         each => _isComparing || _candidates.Count > 0 || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
 
-    /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
+    /// <summary>Replaces each duplicate with a hard link, unless a file has changed since the comparison.</summary>
     public async Task OnComparedAsync(ReplicaWorkQueue.FilesCompared compared, CancellationToken stopping)
     {
         _isComparing = false;
@@ -93,14 +93,15 @@ internal sealed partial class FileDeduplicator(
     {
         // Keep the file with the most links, which would not be freed anyway.
         var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld && table.IsCurrent(other.Replica))
-            .Select(other => (File: other, Facts: other.Stat()))
-            .OrderByDescending(other => other.Facts?.Links).ThenBy(other => other.File.Replica == file.Replica)
+            .Select(other => (File: other, Stat: other.Stat()))
+            .OrderByDescending(other => other.Stat?.Links).ThenBy(other => other.File.Replica == file.Replica)
             .FirstOrDefault();
         if (keptBefore is null || file.Stat() is not { } own || own.Inode == keptBefore.Inode) return null;
         try
         {
             if (HaveSameBytes(file, kept, cancellation)) return new DuplicateFilePair(file, kept, keptBefore);
-            LogNotMerged(file.Path, kept.Path, "they differ, so one is damaged: run `weightswarm verify` to repair it");
+            LogNotMerged(file.Path, kept.Path,
+                "their contents differ, so one is damaged: run `weightswarm verify` to repair it");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

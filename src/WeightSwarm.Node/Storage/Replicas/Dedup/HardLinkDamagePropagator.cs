@@ -31,7 +31,8 @@ internal sealed class HardLinkDamagePropagator(
     }
 
     /// <summary>
-    /// Whether another model already reported this corruption, so that a bad block counts against its disk only once.
+    /// Whether this corruption was already found through another model's hard link to the file. A bad block must count
+    /// against its disk only once.
     /// </summary>
     public static bool IsKnown(LocalReplica replica, SliceVerificationResult finding) =>
         replica.SuspectViaSharedFile.Contains(finding.Slice) && finding.Bad.All(
@@ -40,9 +41,8 @@ internal sealed class HardLinkDamagePropagator(
                 .Stat() is { Links: > 1 });
 
     /// <summary>
-    /// Called when a model slice has been stored, which may also have repaired files that other models share through
-    /// hard links. Their slices that await repair are re-verified instead of downloaded, since there may be no peer to
-    /// download them from.
+    /// Call once a slice is stored, which may have repaired a file that other models share. Those models' pending
+    /// repairs of the file become re-verifications, since no peer may have their slices.
     /// </summary>
     public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {

@@ -7,10 +7,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// <summary>
 /// Finds files that are identical across models, such as revisions and re-uploads. Within a donated folder they are
 /// stored once, as hard links. Only the file system records the links, so no crash or restored backup can make that
-/// record wrong. <para> Sharing is safe because a file is linked only when complete and verified. After that, no holes
-/// are punched in it, its slices are scanned before fetching so that only corrupt pieces are written, and a corrupt
-/// piece becomes suspect in every model. </para>
+/// record wrong.
 /// </summary>
+/// <remarks>Sharing is safe for four reasons. A file is linked only when it is complete and verified. No holes are
+/// punched in it afterwards. A fetch scans it first and writes only corrupt pieces. A corrupt piece becomes suspect in
+/// every model.</remarks>
 internal sealed class IdenticalFileFinder(ReplicaTable table)
 {
     /// <summary>
@@ -22,7 +23,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
             .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
     /// <summary>
-    /// Returns the donated folders whose existing files are identical to at least half of the model, by size.
+    /// Returns the donated folders that already have at least half of a model's bytes in identical files.
     /// </summary>
     internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ValidatedModelMetadata content)
     {
@@ -60,7 +61,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     /// Before a slice is fetched, hard-links any of its files that are already fully held under another path. On a
     /// volume without hard links this does nothing, and the files are fetched.
     /// </summary>
-    /// <returns>Whether the slice overlaps a hard-linked file, and so must be scanned first.</returns>
+    /// <returns>Whether the slice includes a hard-linked file, and so must be scanned for existing pieces.</returns>
     internal bool Link(LocalReplica replica, int slice)
     {
         // A running or just-finished fetch may still write unverified bytes.
@@ -73,8 +74,8 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>
-    /// Called after one model's hard link to a shared file is deleted. If only one model still uses the file, marks the
-    /// slices in it that this model does not store, so that their space can be freed.
+    /// Call after deleting a hard link, with the file's other links. If only one remains, marks the slices that its
+    /// model does not store as <see cref="ReplicaFolder.LeftByOthers"/>.
     /// </summary>
     internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {

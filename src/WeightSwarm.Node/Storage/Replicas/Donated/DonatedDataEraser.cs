@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Deletes slices and empty model folders from donated folders, only on request. Data that the database does not list
-/// is kept until a scan has shown it to be incomplete.
+/// Deletes slices and empty model folders from donated folders; callers decide which. Data that the database does not
+/// list may be an intact replica, so it is kept unless a scan found it incomplete.
 /// </summary>
 internal sealed partial class DonatedDataEraser(
     NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, Clock clock, ReplicaTable table,
@@ -26,7 +26,7 @@ internal sealed partial class DonatedDataEraser(
 
     /// <summary>
     /// Permanently deletes trashed slices, partial data or duplicates from one folder. The order matters: mark them in
-    /// the database, notify the network, close the files in the BitTorrent engine, and only then modify the files.
+    /// the database, notify the network, close the files in the torrent engine, and only then modify the files.
     /// </summary>
     public async Task EraseAsync(
         LocalReplica replica, ReplicaFolder folder, SliceSet slices, CancellationToken stopping)
@@ -52,7 +52,7 @@ internal sealed partial class DonatedDataEraser(
         await ledger.RecountAsync(folder.Donation!.Value, stopping);
     }
 
-    /// <summary>Deletes a model's folder and its records if it has nothing worth keeping.</summary>
+    /// <summary>Deletes a model's folder and its records if it holds at most leftovers of unfinished fetches.</summary>
     public async Task RemoveIfEmptyAsync(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
     {
         if (!CanErase(folder) || !table.IsCurrent(replica, folder) || !await IsEmptyAsync(replica, folder)) return;

@@ -26,7 +26,7 @@ internal sealed partial class DonatedReplicaLoader(
     private sealed record LoadedReplicaFolder(
         ReplicaFolder Folder, SliceSet Verified, SliceSet Trash, SliceSet Suspect);
 
-    /// <summary>Loads a model that is not loaded. Does nothing if no donation has a folder for it.</summary>
+    /// <summary>Loads a model, unless it is already loaded or is in no donated folder.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     /// <exception cref="IOException">A folder cannot be read.</exception>
     public async Task LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
@@ -49,7 +49,7 @@ internal sealed partial class DonatedReplicaLoader(
         await holdings.PublishAwayAsync(content.Entry, SliceSet.Create(away), held, inPlace: false, stopping);
     }
 
-    /// <summary>Unloads a donated model and loads it again from the folders that can be used now.</summary>
+    /// <summary>Unloads a model and loads it again from the donated folders that are available now.</summary>
     public Task ReloadAsync(Hash256 model, CancellationToken stopping) =>
         ReloadAsync([model], whileUnloaded: () => { }, stopping);
 
@@ -76,7 +76,7 @@ internal sealed partial class DonatedReplicaLoader(
             var held = table.Models.GetValueOrDefault(model)?.Held ?? SliceSet.Empty;
             holdings.PublishLost(
                 model, old?.Held.Slices.Except(held.Slices).Except(holdings.GetAway(model).Slices) ?? []);
-            // A release that was decided before the reload has just been undone in the core.
+            // The planner has just undone any deletion that it decided on before the reload.
             await queue.DiscardRequestsAsync(inbox, model, stopping);
             store.Entries.Remove(model);
         }
@@ -117,7 +117,8 @@ internal sealed partial class DonatedReplicaLoader(
         table.Unavailable.GetValueOrDefault(folder.Key.Model, []).Add(folder);
 
     /// <summary>
-    /// Loads a model, by default with its stored metadata. If that fails, logs why and stops advertising the model.
+    /// Calls <see cref="LoadAsync"/>, reading the metadata from the database if <paramref name="content"/> is null. On
+    /// failure, logs why and stops advertising the model.
     /// </summary>
     public async Task TryLoadAsync(Hash256 model, ValidatedModelMetadata? content, CancellationToken stopping)
     {
@@ -163,8 +164,8 @@ internal sealed partial class DonatedReplicaLoader(
     }
 
     /// <summary>
-    /// Builds a model's local replica from its folders, assigning each slice to the folder with the best copy of it.
-    /// From best to worst, a copy is verified, awaiting deletion, possibly corrupt, or partly downloaded.
+    /// Assigns each slice to the folder that has it in the best state: verified, else in the trash, else suspect, else
+    /// incomplete.
     /// </summary>
     private LocalReplica CreateReplica(ValidatedModelMetadata content, List<LoadedReplicaFolder> opened)
     {

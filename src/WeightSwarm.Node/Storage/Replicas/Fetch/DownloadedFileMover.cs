@@ -13,8 +13,8 @@ internal static class DownloadedFileMover
     private const int BufferBytes = 1 << 20;
 
     /// <summary>
-    /// Moves the files listed in the torrent to the model's save folder, replacing its contents, and deletes the source
-    /// folder. Durable on return. After a crash, data is either complete or gone from its old location.
+    /// Moves the torrent's files to the model's save folder, replacing its contents, and deletes the source folder.
+    /// Durable on return. Data leaves the source only once it is at the destination.
     /// </summary>
     public static void Place(string from, string folder, Metainfo metainfo, ModelDiskLayout layout)
     {

@@ -10,16 +10,16 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Imports a model that was fully downloaded without BitTorrent into a donated folder. From then on it is managed like
-/// any other replica, and deleted when peers have enough copies.
+/// Turns a finished HTTP download into ordinary replicas in a donated folder. Like any others, they may later be
+/// deleted once peers have enough.
 /// </summary>
 internal sealed class DownloadedModelImporter(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
     LocalModelSeeder locals, DonatedReplicaLoader loader, FolderRollbackDetector generations,
     StoredSliceTracker holdings)
 {
-    /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
-    /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
+    /// <summary>Moves the files into place and serves them. Every byte must be on disk and already hashed.</summary>
+    /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
     public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadRequest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);

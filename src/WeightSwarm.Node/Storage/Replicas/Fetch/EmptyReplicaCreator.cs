@@ -34,7 +34,7 @@ internal sealed partial class EmptyReplicaCreator(
     /// <summary>Removes a slice that is waiting for its model's metadata but is no longer wanted.</summary>
     public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
 
-    /// <summary>Cancels and returns the slices that are waiting for a model's metadata (null: for any model).</summary>
+    /// <summary>Cancels and returns the fetches that are waiting for a model's metadata (null: any model's).</summary>
     public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
     {
         var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
@@ -58,7 +58,7 @@ internal sealed partial class EmptyReplicaCreator(
     public async Task<LocalReplica?> OpenAsync(
         ValidatedModelMetadata content, long sliceBytes, CancellationToken stopping)
     {
-        // The owner may have added the model in place during preparation; do not replace it.
+        // The user may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
         if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
         if (await placer.ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation

@@ -84,7 +84,7 @@ internal sealed partial class LeftoverPieceScanner(
     }
 
     [LoggerMessage(2094, LogLevel.Information,
-        "{Model}: reusing {Pieces} pieces of slice {Slice} from an earlier run")]
+        "{Model}: {Pieces} torrent pieces of slice {Slice} are already on disk from an earlier run")]
     private partial void LogFound(string model, int slice, int pieces);
 
     [LoggerMessage(2095, LogLevel.Debug, "Stopped while scanning the existing data of {Model}")]

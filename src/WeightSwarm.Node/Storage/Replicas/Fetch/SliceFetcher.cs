@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
-/// <summary>Starts and cancels slice fetches for the planner.</summary>
+/// <summary>Starts and cancels downloads of model slices, as the replication planner requests.</summary>
 internal sealed class SliceFetcher(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents,
@@ -58,10 +58,7 @@ internal sealed class SliceFetcher(
         holdings.PublishFailed(replica.Entry.ModelId, slice);
     }
 
-    /// <summary>
-    /// Handles the result of scanning the disk for pieces left by an earlier download, so that only the missing pieces
-    /// are fetched.
-    /// </summary>
+    /// <summary>Applies a <see cref="LeftoverPieceScanner"/> result, so that only missing pieces are fetched.</summary>
     public async Task OnExistingPiecesScannedAsync(ReplicaWorkQueue.PiecesScanned scan, CancellationToken stopping)
     {
         var replica = scan.Replica;

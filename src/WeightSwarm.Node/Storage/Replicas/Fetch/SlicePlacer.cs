@@ -18,8 +18,8 @@ internal sealed class SlicePlacer(
 {
     /// <summary>
     /// Chooses a donated folder with <paramref name="bytes"/> free, preferring those that have the model's files. If
-    /// all are full, empties trash to make space, and returns null if that is not enough. Emptying trash may remove the
-    /// model from the <see cref="ReplicaTable"/>.
+    /// all are full, empties trash, and returns null if that is not enough. Emptying trash unloads a model that had
+    /// nothing else, possibly this one.
     /// </summary>
     public async Task<Guid?> ChooseDonationAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping)
     {
@@ -35,8 +35,8 @@ internal sealed class SlicePlacer(
     }
 
     /// <summary>
-    /// Chooses and returns the folder into which a missing slice will be downloaded. Returns null if no donated folder
-    /// has space, or if emptying trash to make space removed the model from the <see cref="ReplicaTable"/>.
+    /// Assigns a missing slice to a folder for download. Returns null if no donated folder has space, or if
+    /// <see cref="ChooseDonationAsync"/> unloaded the model.
     /// </summary>
     public async Task<ReplicaFolder?> PlaceAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
@@ -63,7 +63,10 @@ internal sealed class SlicePlacer(
         return created;
     }
 
-    /// <summary>Creates and records a model's folder in a donation; null, with a warning, on failure.</summary>
+    /// <summary>
+    /// Creates and records a model's subfolder in a donated folder. Returns null on failure, with a warning for a disk
+    /// error.
+    /// </summary>
     public async Task<ReplicaFolder?> CreateFolderAsync(
         ValidatedModelMetadata content, Guid donation, CancellationToken stopping)
     {

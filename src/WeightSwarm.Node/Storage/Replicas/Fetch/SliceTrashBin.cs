@@ -11,9 +11,10 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Manages the trash: slices that the node no longer keeps but has not deleted yet. They stay in place, are served on
-/// request, and can be restored without a fetch. They are deleted on expiry, or earlier if the owner or planner needs
-/// the space. Verified data is otherwise deleted only at the owner's request, or after a move to another donation.
+/// Manages the trash: model slices that the node has given up but not yet deleted. They stay in place, are served on
+/// request, and can be restored without a fetch. They are deleted on expiry, or earlier if the user or the planner
+/// needs the space. Verified data bypasses the trash only at the user's request, or after it has been moved to another
+/// donated folder.
 /// </summary>
 internal sealed partial class SliceTrashBin(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, ReplicaTable table, DonatedDataEraser eraser,
@@ -34,9 +35,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes a cached model slice immediately instead of leaving it in the trash. A peer has just proved that it has
-    /// a copy, which may no longer be true when the trash expires. Does nothing if the slice is being moved or its
-    /// folder is not writable.
+    /// Deletes a cached slice now, while a peer's proof of its replica is fresh, instead of leaving it in the trash.
+    /// Does nothing if the slice is being moved or its folder is not writable.
     /// </summary>
     public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -74,7 +74,10 @@ internal sealed partial class SliceTrashBin(
         return restored;
     }
 
-    /// <summary>Deletes trash that has expired, exceeds the donated space, or was half deleted in a crash.</summary>
+    /// <summary>
+    /// Deletes trash that has expired or whose folder is short of space, and finishes deletions that a crash
+    /// interrupted.
+    /// </summary>
     public async Task UpdateAsync(
         IEnumerable<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
@@ -149,10 +152,7 @@ internal sealed partial class SliceTrashBin(
                     replica, folder, replica.GetSlicesIn(folder, SliceSet.Create(replica.Dropped)), stopping);
     }
 
-    /// <summary>
-    /// Frees unused ranges of files that were once hard-linked with another model's files. Only that model needed those
-    /// ranges, and its link has since been deleted.
-    /// </summary>
+    /// <summary>Frees the file ranges listed in <see cref="ReplicaFolder.LeftByOthers"/>.</summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders())
@@ -167,11 +167,11 @@ internal sealed partial class SliceTrashBin(
     }
 
     [LoggerMessage(2067, LogLevel.Information,
-        "{Model}: released slice {Slice} ({Reason}): {Copies} audited replicas exist elsewhere")]
+        "{Model}: moved slice {Slice} to the trash ({Reason}): {Copies} audited replicas exist elsewhere")]
     private partial void LogReleased(string model, int slice, SliceDeletionReason reason, int copies);
 
     [LoggerMessage(2068, LogLevel.Warning,
-        "{Model}: released slice {Slice} because the owner's deadline for freeing space passed: " +
+        "{Model}: moved slice {Slice} to the trash because the deadline for freeing space passed: " +
         "{Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
 

@@ -21,15 +21,11 @@ internal sealed class WebSeedFallbackManager(
     // The catalogue that _usable was derived from; default if it must be derived again.
     private ImmutableArray<ModelReplicationSnapshot> _models;
 
-    /// <summary>
-    /// Forgets which models were reported to the planner as downloadable from their original URL, so that they are
-    /// reported again. Call after the protocol state machine has been replaced.
-    /// </summary>
+    /// <summary>Makes <see cref="PublishUsableAsync"/> report again. Call after replacing the state machine.</summary>
     public void Reset() => (_usable, _models) = ([], default);
 
     /// <summary>
-    /// Tells the planner which models can be fetched from the URL that they came from, so that it does not wait for a
-    /// peer that holds them.
+    /// Tells the planner which models have a usable download origin, and so need no peer as a source.
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
@@ -48,7 +44,7 @@ internal sealed class WebSeedFallbackManager(
         inbox.Post(new CoreInput.UsableWebSeedsChanged(usable));
     }
 
-    /// <summary>Adds or removes a model's original URL as a download source while the model is being fetched.</summary>
+    /// <summary>Adds or removes a model's download origin as a source while the model is being fetched.</summary>
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;

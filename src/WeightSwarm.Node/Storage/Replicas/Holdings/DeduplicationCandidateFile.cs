@@ -11,12 +11,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, ReplicaFolder Folder, int Index)
 {
     /// <summary>
-    /// Minimum size of a file to deduplicate. Without it, hundreds of models would depend on the one disk block that
-    /// holds their common licence file.
+    /// Smaller files are not deduplicated, or one bad block in a common licence file would damage hundreds of models.
     /// </summary>
     public const long MinBytes = 64 << 10;
 
-    /// <summary>The file's size, pieces and Merkle root. Files with equal size and root are identical.</summary>
+    /// <summary>The file's size, piece range and Merkle root. Files with equal size and root are identical.</summary>
     public MetainfoFileEntry Layout => Replica.Content.Metainfo.Files[Index];
 
     public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
@@ -25,14 +24,14 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
 
     public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
 
-    /// <summary>Whether this folder holds every slice that overlaps the file. Thread-safe.</summary>
+    /// <summary>Whether every slice with data in this file is held in <see cref="Folder"/>. Thread-safe.</summary>
     public bool IsHeld => Slices.All(Replica.Held.Contains) && Slices.All(IsAssignedHere);
 
     /// <summary>Whether a slice of the model is stored in, or would be fetched into, this file's folder.</summary>
     public bool IsAssignedHere(int slice) => Replica.GetFolder(slice) == Folder;
 
     /// <summary>
-    /// Lists a model's files that can be deduplicated. Excludes the owner's own files, which are never modified, and
+    /// Lists a model's files that can be deduplicated. Excludes the user's own files, which are never modified, and
     /// files that are split per slice.
     /// </summary>
     public static IEnumerable<DeduplicationCandidateFile> List(LocalReplica replica, ReplicaFolder folder) =>
@@ -60,7 +59,7 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
     {
         try
         {
-            return FileMetadata.Read(Path) is { Kind: FileKind.File } facts ? facts : null;
+            return FileMetadata.Read(Path) is { Kind: FileKind.File } file ? file : null;
         }
         catch (IOException)
         {

@@ -3,18 +3,20 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The progress of searching one model folder for data that the database does not list. Fingerprints summarise the
-/// metadata of the folder's files, so that the data is read again only after a change.
+/// The progress of scanning one model folder for data that the database does not list. The data is read again only when
+/// the fingerprint, a hash of the files' metadata, changes.
 /// </summary>
 internal sealed class FolderScanState
 {
     /// <summary>
-    /// Whether the folder is flagged for a full scan (<c>ModelFolderFlag.Scan</c>), because the database may be missing
-    /// all of its contents. A full scan includes hard-linked files, which are otherwise skipped.
+    /// Whether the database may list none of the folder's data (<c>ModelFolderFlag.Scan</c>). The scan then includes
+    /// hard-linked files, which are otherwise skipped.
     /// </summary>
     public bool IsFlagged { get; set; }
 
-    /// <summary>Whether to scan at once, without waiting for a change. Set on loading and by <c>verify</c>.</summary>
+    /// <summary>
+    /// Whether to scan even if no file has changed. Set when the model is loaded and by <c>verify</c>.
+    /// </summary>
     public bool IsRequested { get; set; } = true;
 
     public bool IsRunning { get; set; }
@@ -34,13 +36,10 @@ internal sealed class FolderScanState
     /// </summary>
     public int Changes { get; set; }
 
-    /// <summary>The fingerprint of the folder's file metadata at the last check for changes.</summary>
+    /// <summary>The fingerprint at the last check for changes.</summary>
     public long? Seen { get; set; }
 
-    /// <summary>
-    /// The state at the last scan: a fingerprint of the metadata of the folder's files, and the slices that were
-    /// stored.
-    /// </summary>
+    /// <summary>The fingerprint and the stored slices at the last scan.</summary>
     public (long Fingerprint, SliceSet Stored)? Scanned { get; set; }
 
     /// <summary>The slices that the last scan found to have some data but not all.</summary>

@@ -2,10 +2,13 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>Lets another component keep files in the folders of donated models. Never throws for disk errors.</summary>
+/// <summary>
+/// Observes the creation and deletion of model folders in donated folders, in order to write recovery metadata there.
+/// Never throws for disk errors.
+/// </summary>
 internal interface IModelFolderObserver
 {
-    /// <summary>Called once a model's folder exists, before slices in it are reserved or announced.</summary>
+    /// <summary>Called once the folder exists, before any slice is fetched into it or advertised from it.</summary>
     Task OnCreatedAsync(ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping);
 
     /// <summary>

@@ -43,7 +43,7 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
         _bad.Add(piece);
     }
 
-    /// <summary>Replaces the state of every piece with the BitTorrent engine's check of the folder.</summary>
+    /// <summary>Sets every piece's state to what the torrent engine found when it checked the files.</summary>
     public void ApplyScan(bool[] pieces)
     {
         pieces.CopyTo(_present, 0);
@@ -75,7 +75,7 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
         return pieces;
     }
 
-    /// <summary>Whether the BitTorrent engine's piece flags for a slice match those recorded here.</summary>
+    /// <summary>Whether the torrent engine's piece flags for a slice match those recorded here.</summary>
     public bool Matches(bool[] pieces, int slice)
     {
         var (first, count) = entry.GetPieceRange(slice);

@@ -10,8 +10,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The local replica of a loaded model: its folders, the state of its slices and which pieces are present. Every slice
-/// is assigned to one folder; a missing slice is fetched into the folder that it is assigned to.
+/// This node's data for one loaded model: its folders, the state of its slices and which pieces are present. Every
+/// slice is assigned to one folder, even a missing one, which would be fetched there.
 /// </summary>
 internal sealed class LocalReplica(
     ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, SliceStateMachine slices)
@@ -24,32 +24,27 @@ internal sealed class LocalReplica(
     private volatile int _repairs;
 
     /// <summary>
-    /// The model's catalogue entry, manifest and .torrent. Replaced when the entry changes; the slice size never
-    /// changes.
+    /// The catalogue entry, manifest and .torrent. Replaced when the entry changes, but never with another slice size.
     /// </summary>
     public ValidatedModelMetadata Content { get; set; } = content;
 
     public Entry Entry => Content.Entry;
 
-    /// <summary>
-    /// The folders that hold the model: either one folder of the user's own files, or one or more in donated space.
-    /// </summary>
+    /// <summary>The model's subfolders in donated folders, or else the one folder of the user's own files.</summary>
     public ImmutableArray<ReplicaFolder> Folders { get; private set; } = folders;
 
     public bool InPlace => Folders[0].Donation is null;
 
-    /// <summary>The state of the owner's own files when they were hashed; empty for a donated folder.</summary>
+    /// <summary>The fingerprints of the user's own files when they were hashed; empty in a donated folder.</summary>
     public ImmutableArray<UserFileFingerprint> Files { get; set; } = [];
 
-    /// <summary>
-    /// Whether the torrent must be added to the BitTorrent engine again because a slice changed folders.
-    /// </summary>
+    /// <summary>Whether the torrent must be added to the engine again because a slice changed folders.</summary>
     public bool NeedsReload { get; set; }
 
-    /// <summary>When to restart the torrent after a file error, in monotonic milliseconds; null if it runs.</summary>
+    /// <summary>When to restart the torrent after a file error, in monotonic ms; null if it is running.</summary>
     public long? RestartAtMs { get; set; }
 
-    /// <summary>The number of file errors since the model was loaded. Each doubles the wait before a restart.</summary>
+    /// <summary>File errors since the model was loaded. Each doubles the delay in <see cref="RestartAtMs"/>.</summary>
     public int FileErrors { get; set; }
 
     /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
@@ -59,44 +54,36 @@ internal sealed class LocalReplica(
     public ModelCatalogueState Listing { get; set; }
 
     /// <summary>
-    /// Whether the model is shared with peers: loaded in the BitTorrent engine and reported to the protocol state
-    /// machine. Set only while the model is being loaded, so changing it requires a reload.
+    /// Whether the model is in the torrent engine and reported to the protocol state machine. Assigned once, when the
+    /// model is loaded; to change it, reload the model.
     /// </summary>
     public bool IsShared { get; set; }
 
-    /// <summary>
-    /// Slices whose space the owner wants back, but that no node will copy because the model is not listed in the
-    /// catalogue.
-    /// </summary>
+    /// <summary>Slices whose space must be freed, but which no peer will copy as the model is not catalogued.</summary>
     public BlockedSliceDeletion? BlockedRelease { get; set; }
 
-    /// <summary>
-    /// The id of the model's torrent in the BitTorrent engine; empty unless the model is shared with peers.
-    /// </summary>
+    /// <summary>The torrent's key in the engine; empty unless <see cref="IsShared"/>.</summary>
     public string Key { get; set; } = "";
 
     /// <summary>
-    /// The sequence number assigned when the torrent was last added to the BitTorrent engine. Events with an earlier
+    /// The sequence number assigned when the torrent was last added to the torrent engine. Events with an earlier
     /// number are stale.
     /// </summary>
     public long Addition { get; set; }
 
-    /// <summary>Completes when the engine has written out the slices that are being flushed. Never faults.</summary>
+    /// <summary>Completes when the engine has written its buffers for <see cref="Flushing"/>. Never faults.</summary>
     public Task EngineFlush { get; set; } = Task.CompletedTask;
 
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
-    /// <summary>The BitTorrent engine's key for the model's additional v1 torrent; empty if there is none.</summary>
+    /// <summary>The engine's key for the model's second torrent, for BitTorrent v1 clients; empty if none.</summary>
     public string V1Key { get; set; } = "";
 
-    /// <summary>The slices that the model's BitTorrent v1 torrent serves.</summary>
+    /// <summary>The slices that the torrent <see cref="V1Key"/> serves.</summary>
     public SliceSet V1Held { get; set; } = SliceSet.Empty;
 
-    /// <summary>
-    /// The state of the model's download origin (the URL that it came from) as a source in the BitTorrent engine; null
-    /// until first checked.
-    /// </summary>
+    /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>
     public WebSeedAttacher? Origin { get; set; }
 
     public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
@@ -108,8 +95,8 @@ internal sealed class LocalReplica(
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
 
     /// <summary>
-    /// Slices whose data already counts towards the donated folder's usage, because an earlier fetch left it or it is
-    /// in a file shared with another model.
+    /// Slices with data that the donated folder's usage already includes: leftovers of an earlier fetch, or files
+    /// shared with another model.
     /// </summary>
     public HashSet<int> PartlyCounted { get; } = [];
 
@@ -139,7 +126,7 @@ internal sealed class LocalReplica(
     public SliceSet NotMissing =>
         SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
 
-    /// <summary>The slices that are, or recently were, complete on disk.</summary>
+    /// <summary>The slices that were completely written: held, in the trash, suspect or being flushed.</summary>
     public SliceSet Stored => SliceSet.Create([.. Held.Slices, .. Trash.Slices, .. Suspect.Slices, .. Flushing.Slices]);
 
     /// <summary>Wanted slices that are still incomplete.</summary>
@@ -148,15 +135,12 @@ internal sealed class LocalReplica(
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
 
-    /// <summary>
-    /// Whether the replica has no transfer work pending. No fetch is running, no HTTP source (web seed) is attached,
-    /// and its separate torrent for BitTorrent v1 clients serves exactly the stored slices.
-    /// </summary>
+    /// <summary>Whether no fetch is running, no web seed is attached and <see cref="V1Held"/> is up to date.</summary>
     public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
 
     /// <summary>
-    /// Formerly held slices whose corrupt pieces are being fetched or flushed. Repairs continue regardless of the plan,
-    /// because most of the data is already present.
+    /// Slices that were found corrupt, and whose bad pieces are being fetched or flushed. The planner cannot cancel a
+    /// repair, because most of the data is already present.
     /// </summary>
     public SliceSet Repairing { get; private set; } = SliceSet.Empty;
 
@@ -222,8 +206,8 @@ internal sealed class LocalReplica(
     }
 
     /// <summary>
-    /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move can
-    /// write to it. Hold <see cref="WriteLock"/> when calling this from outside the event loop that manages replicas.
+    /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move may be
+    /// writing it. Outside <see cref="ReplicaLoop"/>, hold <see cref="WriteLock"/>.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
         && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));
@@ -233,14 +217,13 @@ internal sealed class LocalReplica(
         && !GetFolder(slice).Partial.Contains(slice);
 
     /// <summary>
-    /// Whether the user's own folder of the model, now available again, should replace this copy in donated space. True
-    /// if that folder's slices (<paramref name="others"/>) include all of this copy's and more, and this copy has no
-    /// slices awaiting deletion.
+    /// Whether to serve the user's own files, which cover <paramref name="others"/>, instead of these donated folders.
+    /// True if they cover every held slice and more, and nothing is in the trash.
     /// </summary>
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
-    /// <summary>Returns the bytes, in complete pieces, of a folder's slices that the planner no longer wants.</summary>
+    /// <summary>Estimates the bytes already downloaded for the <see cref="Dropped"/> slices in a folder.</summary>
     public long GetDroppedBytes(ReplicaFolder folder) => Dropped.Where(slice => GetFolder(slice) == folder)
         .Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
@@ -269,17 +252,14 @@ internal sealed class LocalReplica(
         if (to is not (SliceState.Fetching or SliceState.Flushing)) Repairing = Repairing.Without(slice);
     }
 
-    /// <summary>Starts fetching the corrupt pieces of a formerly held slice.</summary>
+    /// <summary>Starts fetching the corrupt pieces of a suspect slice.</summary>
     public void StartRepair(int slice)
     {
         SetState(slice, SliceState.Fetching);
         Repairing = Repairing.With(slice);
     }
 
-    /// <summary>
-    /// Treats the re-downloads of corrupt slices as ordinary fetches from now on. Unlike repairs, those stop when the
-    /// replication planner no longer wants the slice.
-    /// </summary>
+    /// <summary>Turns all repairs into ordinary fetches, which the planner may cancel.</summary>
     public void StopRepairs() => Repairing = SliceSet.Empty;
 
     /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
@@ -290,7 +270,7 @@ internal sealed class LocalReplica(
         Repairs = _repairs,
     };
 
-    /// <summary>Returns the directory that the paths of a folder's files are relative to.</summary>
+    /// <summary>Returns the torrent's root directory in a folder; the model's file paths are relative to it.</summary>
     public string GetRoot(ReplicaFolder folder) =>
         InPlace ? folder.Key.Folder : Path.Combine(folder.SaveFolder, Content.Metainfo.Name);
 
@@ -305,18 +285,12 @@ internal sealed class LocalReplica(
     public byte[] GetPriorities() => MapPieces(slice => slices[slice] is SliceState.Held or SliceState.Flushing
         || slices[slice] == SliceState.Fetching && ShouldRequest(slice) ? (byte)1 : (byte)0);
 
-    /// <summary>
-    /// Returns a flag for each piece: whether it is in a complete, verified slice. That includes slices awaiting
-    /// deletion.
-    /// </summary>
+    /// <summary>Returns one flag per piece, set if its slice is held or in the trash.</summary>
     public bool[] GetVerifiedPieces() => LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
 
-    /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
+    /// <summary>Returns one flag per piece, set if it is verified and on disk, even in an incomplete slice.</summary>
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
 
-    /// <summary>
-    /// Creates the settings for adding this model's torrent to the BitTorrent engine, such as its folders.
-    /// </summary>
     public TorrentSpec CreateTorrentSpec(OnDiskMetainfo torrent) => new()
     {
         Stored = torrent,

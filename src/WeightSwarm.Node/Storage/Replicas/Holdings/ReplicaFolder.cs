@@ -6,11 +6,11 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// A folder in which this node stores a model: either the owner's own files, or a subfolder of donated space. A model
-/// may be spread over several donated folders, and each of its slices is stored in one of them.
+/// A folder in which this node stores a model: the user's own files, or a subfolder of a donated folder. A model may be
+/// spread over several donated folders; each slice is stored in one of them.
 /// </summary>
 /// <param name="key">The model and the folder's path.</param>
-/// <param name="donation">The donation's id; null for the owner's own files.</param>
+/// <param name="donation">The donated folder's id; null for the user's own files.</param>
 /// <param name="saveFolder">The BitTorrent save path: the folder that contains the torrent's root folder.</param>
 /// <param name="files">The layout of the files in this folder.</param>
 internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string saveFolder, ModelDiskLayout files)
@@ -38,8 +38,8 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public bool IsWritable { get; init; }
 
     /// <summary>
-    /// Incomplete model slices whose remaining pieces must not be deleted to free space. The pieces were once part of a
-    /// complete slice, for example before the slice size changed or a repair failed.
+    /// Slices that are incomplete after a failed repair or a change of slice size. Their pieces may be the last copy,
+    /// so they are not deleted to free space.
     /// </summary>
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
@@ -50,8 +50,7 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public SliceSet Duplicates { get; set; } = SliceSet.Empty;
 
     /// <summary>
-    /// Incomplete model slices whose pieces were already copied from this folder to the folder in which the slice is to
-    /// be completed.
+    /// Incomplete slices that are assigned to another folder, and whose pieces here have been copied there.
     /// </summary>
     public HashSet<int> Joined { get; } = [];
 
@@ -59,8 +58,8 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public HashSet<int> Unfreed { get; } = [];
 
     /// <summary>
-    /// Model slices whose disk space in this folder can now be freed. Their bytes were kept only for another model,
-    /// which shared the file through a hard link that is now gone.
+    /// Slices that this model does not store, but whose bytes remain in a file that it shared with another model. That
+    /// model's hard link is gone, so the space can be freed.
     /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 

@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The in-memory state of this node's replicas, by model id. Only the event loop that manages replicas modifies it. Any
-/// thread may read it, to answer audits and status queries.
+/// The loaded models, by id. Only <see cref="ReplicaLoop"/> modifies the table. Any thread may read it, to answer
+/// audits and status queries.
 /// </summary>
 internal sealed class ReplicaTable
 {
@@ -16,7 +16,7 @@ internal sealed class ReplicaTable
 
     internal ConcurrentDictionary<Hash256, LocalReplica> Models { get; } = new();
 
-    /// <summary>For each model, its folders on donated disks that this node could not open for use.</summary>
+    /// <summary>For each model, its folders that failed to load.</summary>
     internal ConcurrentDictionary<Hash256, ImmutableArray<UnavailableFolder>> Unavailable { get; } = new();
 
     /// <summary>
@@ -29,22 +29,16 @@ internal sealed class ReplicaTable
     internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) =>
         IsCurrent(replica) && replica.Folders.Contains(folder);
 
-    /// <summary>Finds a model folder that this node has in use, and its replica; null if it is not in use.</summary>
+    /// <summary>Finds a loaded model folder and its replica; null if it is not loaded.</summary>
     internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
         Models.GetValueOrDefault(key.Model) is { } replica
             && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;
 
-    /// <summary>
-    /// Lists the model folders that this node has in use, each with its replica. If <paramref name="donation"/> is
-    /// given, lists only those inside that donated folder.
-    /// </summary>
+    /// <summary>Lists the loaded model folders, optionally only those in one donated folder.</summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> ListFolders(Guid? donation = null) =>
         FindFolders((_, folder) => donation is null || folder.Donation == donation);
 
-    /// <summary>
-    /// Lists the model folders that this node has in use and that match a condition. Allocates nothing for folders that
-    /// do not match.
-    /// </summary>
+    /// <summary>Lists the loaded model folders that match. Allocates nothing for the others.</summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> FindFolders(
         Func<LocalReplica, ReplicaFolder, bool> match)
     {
@@ -56,9 +50,7 @@ internal sealed class ReplicaTable
         return found;
     }
 
-    /// <summary>
-    /// Lists the ids of the donated folders in which this node could not open a model's data for use.
-    /// </summary>
+    /// <summary>Lists the donated folders in which a model failed to load.</summary>
     internal List<Guid> ListUnavailableDonations(Hash256 model) =>
         [.. Unavailable.GetValueOrDefault(model, []).Select(folder => folder.Donation)];
 
@@ -73,9 +65,7 @@ internal sealed class ReplicaTable
     /// <summary>Bytes read since startup, in whole pieces, to prove to peers that this node has its replicas.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
-    /// <summary>
-    /// Returns a model's catalogue entry, manifest and .torrent, which audits need; null if the model is not loaded.
-    /// </summary>
+    /// <summary>Returns a model's catalogue entry, manifest and .torrent; null if the model is not loaded.</summary>
     public ValidatedModelMetadata? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
         ? replica.Content : null;
 
@@ -92,9 +82,7 @@ internal sealed class ReplicaTable
     public bool HasPiece(Hash256 model, int piece) =>
         Models.TryGetValue(model, out var replica) && replica.IsShared && replica.Pieces.Has(piece);
 
-    /// <summary>
-    /// Returns a model's torrent key in the BitTorrent engine; empty if the model is not in this table.
-    /// </summary>
+    /// <summary>Returns a model's key in the torrent engine; empty if the model is not loaded or not shared.</summary>
     public string GetTorrentKey(Hash256 model) => Models.TryGetValue(model, out var replica) ? replica.Key : "";
 
     public int CountInPlace() => Models.Values.Where(c => c.InPlace).Sum(c => c.Held.Count);

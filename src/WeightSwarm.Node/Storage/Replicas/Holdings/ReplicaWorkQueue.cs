@@ -11,8 +11,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The ordered work queue of the loop that manages local replicas: the planner's requests to fetch and delete model
-/// slices, and their results.
+/// The ordered work queue of <see cref="ReplicaLoop"/>: requests to fetch, serve and delete model slices, and the
+/// results of background work.
 /// </summary>
 internal sealed class ReplicaWorkQueue
 {
@@ -96,11 +96,10 @@ internal sealed class ReplicaWorkQueue
     public void Evict(Hash256 model, int slice) => Post(new EvictSliceRequest(model, slice, NextSequence()));
 
     /// <summary>
-    /// Serves the owner's own model files from where they are. Completes once they are loaded into the BitTorrent
-    /// engine and recorded in the database.
+    /// Serves the user's own files in place. Completes once they are in the torrent engine and the database.
     /// </summary>
     /// <param name="content">The model.</param>
-    /// <param name="folder">The owner's folder, or the parent folder of a single file.</param>
+    /// <param name="folder">The user's folder, or the parent folder of a single file.</param>
     /// <param name="files">The files as they were when they were hashed.</param>
     /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
@@ -115,7 +114,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>
     /// Moves a complete model to its final place within a donated folder and starts serving it. Every byte in
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
-    /// BitTorrent engine and recorded in the database.
+    /// torrent engine and recorded in the database.
     /// </summary>
     public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder)
     {
@@ -139,16 +138,13 @@ internal sealed class ReplicaWorkQueue
         RunAsync(done => new SwitchNetworkRequest(replaceCore, done));
 
     /// <summary>
-    /// Stops sharing a model, optionally deleting its donated files without waiting for other copies. Completes once
-    /// the owner's files are no longer served.
+    /// Stops sharing a model. <paramref name="deleteFiles"/> also deletes it from donated folders, even if no peer has
+    /// a replica. Completes once the user's own files are no longer served.
     /// </summary>
     public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
         RunAsync(done => new StopSharingRequest(model, deleteFiles, done));
 
-    /// <summary>
-    /// Stops draining the node: slices that were handed over to peers but are still on disk are held again. Returns
-    /// their number.
-    /// </summary>
+    /// <summary>Cancels a drain of the node, restores the slices that it put in the trash, and counts them.</summary>
     public Task<int> EndDrainAsync()
     {
         var done = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -158,7 +154,7 @@ internal sealed class ReplicaWorkQueue
 
     /// <summary>
     /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
-    /// served by the BitTorrent engine.
+    /// served by the torrent engine.
     /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public Task ReportFindingAsync(SliceVerificationResult finding) =>
@@ -167,9 +163,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
     public void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
 
-    /// <summary>
-    /// Runs a function on the loop that manages local replicas, between two work items, and returns its result.
-    /// </summary>
+    /// <summary>Runs a function on <see cref="ReplicaLoop"/>, between two work items, and returns its result.</summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public async Task<T> InvokeAsync<T>(Func<CancellationToken, Task<T>> run)
     {
@@ -178,9 +172,7 @@ internal sealed class ReplicaWorkQueue
         return result;
     }
 
-    /// <summary>
-    /// Causes all fetch and deletion requests issued so far for a model to be ignored. Null means all models.
-    /// </summary>
+    /// <summary>Discards all fetch and deletion requests issued so far for a model (null: all models).</summary>
     internal async Task DiscardRequestsAsync(SwarmCoreWorkQueue inbox, Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.
@@ -191,14 +183,14 @@ internal sealed class ReplicaWorkQueue
     internal bool IsStale(Hash256 model, long sequence) =>
         sequence < _staleBefore.GetValueOrDefault(model) || sequence < _staleBefore.GetValueOrDefault(default);
 
-    /// <summary>Signals that the owner's own model files, which are served in place, may have changed.</summary>
+    /// <summary>Signals that the user's own files may have changed.</summary>
     internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
 
     internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
 
     internal void Post(WorkItem work) => _work.Writer.TryWrite(work);
 
-    /// <summary>Runs slow work in the background so as not to block this queue, and then queues its result.</summary>
+    /// <summary>Runs slow work in the background, then queues the work item that it returns, if any.</summary>
     internal void RunInBackground(Func<Task<WorkItem?>> work) => _background.Start(async () =>
     {
         if (await work() is { } next) Post(next);
@@ -207,7 +199,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>A task that faults when background work throws.</summary>
     internal Task Failed => _background.Failed;
 
-    /// <summary>Marks the loop as stopped, which cancels all waiting callers.</summary>
+    /// <summary>Cancels the callers that wait for work to be done. Call when <see cref="ReplicaLoop"/> stops.</summary>
     internal void Close() => _stopped.TrySetCanceled();
 
     private long NextSequence() => Interlocked.Increment(ref _sequence);

@@ -6,15 +6,12 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>
-/// Deletes the data of slices whose time in the trash has expired, and of models that the owner deletes. <para> A piece
-/// is in one file, but a file may span several slices. Moving a trashed slice to another folder would mean copying it
-/// out of shared files, so it stays in place and the trash is only a state in the store; it can still be served or
-/// restored. On expiry, a file with nothing left to keep is deleted, and otherwise a hole is punched in it
-/// (fallocate(2)). Pieces are multiples of 16 KiB, so holes are block-aligned and do not affect neighbouring data.
-/// </para> <para> A file with other hard links also belongs to another model or to an <c>export</c> target. Its data is
-/// left intact; deleting it removes only this model's link. </para>
-/// </summary>
+/// <summary>Deletes the data of model slices from disk.</summary>
+/// <remarks>A file may span several slices, so a trashed slice is not moved: it is only marked in the database, and can
+/// still be served or restored. Erasing it deletes each file with nothing left to keep, and punches a hole
+/// (fallocate(2)) in the others. Pieces are multiples of 16 KiB, so holes are block-aligned and spare neighbouring
+/// data. A file with other hard links also belongs to another model or an <c>export</c> target: no hole is punched, and
+/// deleting it removes only this model's link.</remarks>
 internal static class SliceEraser
 {
     /// <summary>

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
+/// Makes downloaded slices durable: the engine writes out its buffers, then the files and their parent folders are
 /// fsynced. Only then may a slice be recorded and advertised.
 /// </summary>
 internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queue)
@@ -40,7 +40,7 @@ internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queu
         try
         {
             await written;
-            // The owner's files and read-only disks are never written to, so they need no fsync.
+            // The user's own files and read-only disks are never written to, so they need no fsync.
             if (folder.IsWritable)
                 await Task.Run(() => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice), stopping);
             return new ReplicaWorkQueue.SliceFlushed(replica, slice, Problem: null);

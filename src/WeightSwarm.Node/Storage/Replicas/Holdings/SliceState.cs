@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>The state of a slice on this node.</summary>
+/// <summary>The state of a model slice on this node.</summary>
 internal enum SliceState
 {
     /// <summary>Neither held nor wanted.</summary>

@@ -38,7 +38,7 @@ internal sealed class SliceStateMachine
         SliceState.Fetching => to is SliceState.Flushing or SliceState.Missing or SliceState.Suspect,
         SliceState.Flushing => to is SliceState.Held or SliceState.Missing,
         SliceState.Held => to is SliceState.Suspect or SliceState.Trash or SliceState.Missing,
-        // Fetching: its corrupt pieces. Flushing: an owner's file that is intact and is never written to.
+        // Fetching: its corrupt pieces. Flushing: the user's own file, which is intact and is never written to.
         SliceState.Suspect => to is SliceState.Fetching or SliceState.Flushing or SliceState.Missing,
         SliceState.Trash => to is SliceState.Held or SliceState.Missing,
         _ => false,
@@ -50,7 +50,7 @@ internal sealed class SliceStateMachine
     {
         var from = _states[slice];
         if (!CanTransition(from, to))
-            throw new InvalidOperationException($"{_model}: slice {slice} cannot go from {from} to {to}");
+            throw new InvalidOperationException($"{_model}: slice {slice} cannot go from state {from} to {to}");
         _states[slice] = to;
         Volatile.Write(ref _sets[(int)to], _sets[(int)to].With(slice));
         Volatile.Write(ref _sets[(int)from], _sets[(int)from].Without(slice));

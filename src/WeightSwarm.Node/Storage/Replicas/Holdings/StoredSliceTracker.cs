@@ -23,10 +23,10 @@ internal sealed partial class StoredSliceTracker(
     // The slices that each model is advertised with, but that cannot be served now.
     private readonly Dictionary<Hash256, SliceSet> _away = [];
 
-    /// <summary>Bytes per donated folder set aside for incoming slice moves, and so not offered for fetches.</summary>
+    /// <summary>Space in each donated folder that is kept for planned moves, and not offered for fetches.</summary>
     public IReadOnlyDictionary<Guid, long> PlannedMoveBytes { get; set; } = new Dictionary<Guid, long>();
 
-    /// <summary>Records a durably stored slice, then advertises it.</summary>
+    /// <summary>Records a flushed slice in the database, then advertises it.</summary>
     public void Hold(LocalReplica replica, int slice)
     {
         var (model, folder) = (replica.Entry.ModelId, replica.GetFolder(slice));
@@ -50,7 +50,7 @@ internal sealed partial class StoredSliceTracker(
         if (replica.Reserved.Remove(slice, out var reservation))
         {
             // Data left by an earlier fetch of this slice is already counted, and so is data that was on disk during a
-            // measurement. Counting it twice must not make the donation seem too full.
+            // measurement. Counting it twice must not make the folder seem too full.
             if (replica.PartlyCounted.Remove(slice) || ledger.GetStatus(reservation.Donation) is { } status
                 && status.UsedBytes + status.ReservedBytes > status.Donation.QuotaBytes)
                 _endedReservations.Add(reservation);
@@ -142,14 +142,13 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Tells the protocol state machine that the user added a model. Slices of it that were only cached for local
-    /// programs then count as replicas.
+    /// Reports that the user added a model, which turns its slices in the reader cache into replicas.
     /// </summary>
     public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
 
     /// <summary>
-    /// Tells the protocol state machine that an attempt to delete a cached slice has ended. If the slice is still
-    /// stored, it is kept and advertised as a replica from now on.
+    /// Reports that the eviction of a cached slice has ended. A slice that could not be deleted is reported as held
+    /// again, and is advertised as a replica from now on.
     /// </summary>
     public void PublishEvictionEnded(Hash256 model, int slice)
     {
@@ -212,7 +211,7 @@ internal sealed partial class StoredSliceTracker(
             d => Math.Max(0, d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)
                 - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
         var largest = available.Values.DefaultIfEmpty(0).Max();
-        // The owner's own files never grow, and a model cannot grow in a donation where its folder is unreadable.
+        // Nothing is fetched into the user's own files, or into a folder that failed to load.
         var constrained = table.Models.Values.Where(c => c.InPlace && c.Held.Count < c.Entry.Slices)
             .Select(c => c.Entry.ModelId).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L))
             .Concat(table.Unavailable.Keys.Select(model => (ModelId: model, Room: available.Keys
@@ -250,6 +249,6 @@ internal sealed partial class StoredSliceTracker(
     [LoggerMessage(2010, LogLevel.Warning, "{Model}: slice {Slice} is withdrawn: {Reason}")]
     private partial void LogWithdrawn(string model, int slice, string reason);
 
-    [LoggerMessage(2071, LogLevel.Information, "{Model}: slice {Slice} is repaired and held again")]
+    [LoggerMessage(2071, LogLevel.Information, "{Model}: slice {Slice} has been repaired")]
     private partial void LogRepaired(string model, int slice);
 }

@@ -2,9 +2,8 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A model folder in donated space that failed to load. Its database rows are kept for a retry.</summary>
-/// <param name="Key">The model and the folder's path.</param>
-/// <param name="Donation">The donation's id.</param>
-/// <param name="UnreadablePath">A file that this process may not read; null if the whole donation was
-/// unavailable.</param>
+/// <summary>
+/// A model's subfolder of a donated folder that failed to load; its database rows are kept for a retry.
+/// <c>UnreadablePath</c> is a file that this process may not read, or null if the whole donated folder was unavailable.
+/// </summary>
 internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);

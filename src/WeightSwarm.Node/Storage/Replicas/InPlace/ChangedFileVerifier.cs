@@ -7,9 +7,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Re-reads the owner's own model files whose timestamp has changed but whose size has not, to find out whether their
-/// contents changed. Daylight saving time on FAT, backup tools and <c>touch</c> all change only timestamps. Used by the
-/// event loop that manages replicas.
+/// Re-reads the user's own files whose timestamp has changed but whose size has not, to see whether their contents
+/// changed. Daylight saving time on FAT, backup tools and <c>touch</c> all change only timestamps. Used only by
+/// <see cref="ReplicaLoop"/>.
 /// </summary>
 internal sealed partial class ChangedFileVerifier(
     NodeStore store, ReplicaWorkQueue queue, Func<IScrubReader> readers, ILogger<ChangedFileVerifier> log)
@@ -39,7 +39,8 @@ internal sealed partial class ChangedFileVerifier(
     public void Reset(LocalModelKey key) => _different.Remove(key);
 
     /// <summary>
-    /// Starts verifying the changed files that may be intact, unless already started. Folders are read one at a time.
+    /// Starts hashing the files for which <see cref="IsUndecided"/> is true, unless the folder is already being read.
+    /// Folders are read one at a time.
     /// </summary>
     public void Start(
         ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)

@@ -8,10 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
-/// <summary>
-/// Loads models that are already on this machine, and serves and advertises the slices that the database lists for
-/// them.
-/// </summary>
+/// <summary>Opens the folders of models on this machine, and serves the slices that the database lists.</summary>
 internal sealed class LocalModelSeeder(
     NodeStore store, DonationLedger ledger, StateFolder state, StoredSliceTracker holdings,
     ModelTorrentManager torrents, IEnumerable<IModelFolderObserver> observers)
@@ -20,7 +17,7 @@ internal sealed class LocalModelSeeder(
         [.. store.Models.List().Where(m => m.Donation == donation)];
 
     /// <summary>
-    /// Serves the verified slices of the owner's own files. <paramref name="isComplete"/> is false if some files have
+    /// Serves the verified slices of the user's own files. <paramref name="isComplete"/> is false if some files have
     /// changed; the torrent engine then sees only the unchanged files.
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
@@ -41,7 +38,7 @@ internal sealed class LocalModelSeeder(
         return ServeAsync(new LocalReplica(content, [folder], states) { Files = local.Files }, stopping);
     }
 
-    /// <summary>Adds a new replica to the torrent engine, and advertises its held slices.</summary>
+    /// <summary>Adds a new replica to the torrent engine, and advertises its verified slices.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ServeAsync(LocalReplica replica, CancellationToken stopping)
     {
@@ -52,9 +49,7 @@ internal sealed class LocalModelSeeder(
         if (!replica.InPlace) holdings.PublishTrash(replica);
     }
 
-    /// <summary>
-    /// Saves a model's catalogue entry in the database. Call before creating its folder or serving it.
-    /// </summary>
+    /// <summary>Saves a model's catalogue entry. Call before creating its folder or serving it.</summary>
     public void SaveEntry(Entry entry)
     {
         if (store.Entries.Get(entry.ModelId) is { } stored && !LocalCatalogueEntryStore.HaveSameSlices(stored, entry))
@@ -68,9 +63,7 @@ internal sealed class LocalModelSeeder(
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
     }
 
-    /// <summary>
-    /// Notifies observers that a model that is not being served is about to be deleted from a donated folder.
-    /// </summary>
+    /// <summary>Calls <see cref="IModelFolderObserver.OnDeletingAsync"/> on every observer.</summary>
     public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
@@ -87,9 +80,8 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>
-    /// Opens a model's folder inside an available donated folder. Some disks store one file per slice. If the model's
-    /// slice size has changed since those files were written, the original size is saved in the folder, because the
-    /// catalogue entry no longer has it.
+    /// Determines the file layout and flags of a model's subfolder in an available donated folder. If it has one file
+    /// per slice and the catalogue's slice size has since changed, also writes the original size into the subfolder.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)

@@ -42,7 +42,7 @@ internal static class ModelSymlinkFolders
     }
 
     /// <summary>
-    /// Returns the folder to show to the owner: for a generated folder of symbolic links, the parent of the first
+    /// Returns the path to show in messages. For a folder made by <see cref="Create"/>, that is the parent of the first
     /// link's target.
     /// </summary>
     public static string GetOwnerFolder(StateFolder state, string folder)
@@ -53,7 +53,7 @@ internal static class ModelSymlinkFolders
         return Path.GetDirectoryName(target) ?? folder;
     }
 
-    /// <summary>The absolute paths of the owner's files from which a model is served in place.</summary>
+    /// <summary>The absolute paths of the user's files from which a model is served in place.</summary>
     public static HashSet<string> ListSourcePaths(StateFolder state, LocalModelFolder local)
     {
         var isLinkFolder = IsLinkFolder(state, local.Key.Folder);
@@ -61,7 +61,7 @@ internal static class ModelSymlinkFolders
             .Select(path => isLinkFolder ? new FileInfo(path).LinkTarget ?? path : path)];
     }
 
-    /// <summary>Updates the recorded paths of link folders if the state folder has been moved or copied.</summary>
+    /// <summary>Updates the database's paths of these folders after the state folder was moved or copied.</summary>
     public static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
     {
         var root = GetRoot(state);

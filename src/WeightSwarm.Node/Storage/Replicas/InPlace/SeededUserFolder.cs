@@ -6,24 +6,21 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Helpers for seeding the user's own model files without copying them. A symbolic link under the state folder makes
-/// their folder appear under the torrent's name. Recorded sizes, timestamps and inode numbers show whether they changed
-/// since hashing. Neither this code nor the BitTorrent engine ever writes to them.
+/// Lets the torrent engine seed the user's own files without copying them, through a symbolic link in the state folder
+/// that has the torrent's name. Detects changed files by size, timestamp and inode number. Neither this class nor the
+/// engine ever writes to the files.
 /// </summary>
 internal static class SeededUserFolder
 {
-    /// <summary>Returns the BitTorrent save path for a model that is served from the owner's own files.</summary>
+    /// <summary>Returns the BitTorrent save path for a model that is served from the user's own files.</summary>
     public static string GetSaveFolder(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
-    /// <summary>
-    /// Returns the BitTorrent save path that exposes only the unchanged files, used while some of the owner's files
-    /// have changed.
-    /// </summary>
+    /// <summary>Returns the save path that <see cref="LinkUnchanged"/> fills while some files have changed.</summary>
     public static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
         Path.Combine(GetSaveFolder(state, model), "unchanged");
 
-    /// <summary>Creates the symbolic link to the owner's folder, replacing one that points elsewhere.</summary>
+    /// <summary>Creates or corrects the link from the save folder to the user's folder.</summary>
     public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
         Directory.CreateDirectory(saveFolder);
@@ -36,7 +33,7 @@ internal static class SeededUserFolder
         Directory.CreateSymbolicLink(link, ownerFolder);
     }
 
-    /// <summary>Deletes the links to the owner's files, never their targets.</summary>
+    /// <summary>Deletes the links to the user's files, never their targets.</summary>
     public static void Unlink(string saveFolder)
     {
         if (Directory.Exists(saveFolder)) Directory.Delete(saveFolder, recursive: true);
@@ -44,7 +41,7 @@ internal static class SeededUserFolder
 
     /// <summary>
     /// Creates a folder of links to the unchanged files. If the engine then creates a missing file or truncates an
-    /// oversized one, it does so in this folder and never in the owner's.
+    /// oversized one, it does so in this folder and never in the user's.
     /// </summary>
     public static void LinkUnchanged(
         Metainfo metainfo, string ownerFolder, string saveFolder, IReadOnlySet<string> unchanged)
@@ -66,7 +63,7 @@ internal static class SeededUserFolder
             .Select(f => UserFileFingerprint.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
-    /// <summary>Returns the owner's folder that a model's symbolic link points to; null if there is no link.</summary>
+    /// <summary>Returns the target of the link made by <see cref="Link"/>; null if there is none.</summary>
     public static string? FindOwnerFolder(string saveFolder) =>
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
@@ -115,7 +112,7 @@ internal static class SeededUserFolder
 }
 
 /// <summary>
-/// A file that has changed since it was hashed. The path is relative to the owner's folder; the reason includes the
+/// A file that has changed since it was hashed. The path is relative to the user's folder; the reason includes the
 /// full path.
 /// </summary>
 internal sealed record FileChange(string Path, string Reason)

@@ -4,9 +4,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Remembers which file changes were last handled in each model folder that the owner shares. The folder monitor
-/// compares with this record rather than with its own last check, because a file error can also cause changes to be
-/// handled. Otherwise it would miss files that disappeared and returned between two of its checks.
+/// Remembers the changes to the user's own files that <see cref="UserFileSeeder"/> last acted on, perhaps after a read
+/// error. <see cref="UserFileMonitor"/> compares with these, not with its own last poll, or it would miss a file that
+/// disappeared and returned between two polls.
 /// </summary>
 internal sealed class UserFileChangeTracker
 {
@@ -14,7 +14,7 @@ internal sealed class UserFileChangeTracker
 
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
-    /// <summary>Whether the changes equal those last handled for the folder; false if it was never checked.</summary>
+    /// <summary>Whether <see cref="Set"/> was last called with the same changes for this folder.</summary>
     public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Format(changes);
 

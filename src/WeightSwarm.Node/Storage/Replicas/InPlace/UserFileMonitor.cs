@@ -6,7 +6,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Detects when the owner's files that are served in place change, shrink, disappear or return: immediately through
+/// Detects when the user's files that are served in place change, shrink, disappear or return: immediately through
 /// inotify(7), or otherwise (a network volume, a renamed ancestor folder) within a minute by polling their metadata.
 /// One change is often followed by another, so the polling interval starts short after a change and then backs off.
 /// </summary>

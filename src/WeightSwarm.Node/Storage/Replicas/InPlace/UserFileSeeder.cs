@@ -9,9 +9,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Serves the owner's own model files from where they are. They may change or disappear at any time and are never
-/// written to. The database records the verified slices and each file's stamp (size, timestamp and inode number) at
-/// that time; only files whose stamps still match are served and advertised.
+/// Seeds the user's own files in place. They may change or disappear at any time, and are never written to. The
+/// database records each file's size, timestamp and inode number from when it was verified; only files that still match
+/// are served and advertised.
 /// </summary>
 internal sealed partial class UserFileSeeder(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
@@ -24,9 +24,11 @@ internal sealed partial class UserFileSeeder(
     // In-place models of which nothing is currently served because their files changed.
     private readonly SortedDictionary<Hash256, ValidatedModelMetadata> _changed = [];
 
-    /// <summary>Starts serving the newly hashed files that the owner added: all of a model's, or only some.</summary>
-    /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
-    /// model.</exception>
+    /// <summary>
+    /// Starts serving files that the user has added and that were just hashed; they may be only part of a model.
+    /// </summary>
+    /// <exception cref="IOException">The files are only part of a model that is already in a donated
+    /// folder.</exception>
     public async Task AdoptAsync(ReplicaWorkQueue.SeedUserFilesRequest adopt, CancellationToken stopping)
     {
         var entry = adopt.Content.Entry;
@@ -56,7 +58,7 @@ internal sealed partial class UserFileSeeder(
         queue.SignalInPlace();
     }
 
-    /// <summary>Permanently stops serving a model from the owner's files.</summary>
+    /// <summary>Permanently stops serving a model from the user's files.</summary>
     public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
     {
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
@@ -66,7 +68,7 @@ internal sealed partial class UserFileSeeder(
         }
         // Files that were being verified again are still advertised as away.
         if (_changed.Remove(model) && !table.Models.ContainsKey(model)) holdings.PublishDropped(model);
-        // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
+        // Remove the links first: after a crash, UnrecordedReplicaFinder would add their target again.
         SeededUserFolder.Unlink(SeededUserFolder.GetSaveFolder(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
@@ -77,7 +79,7 @@ internal sealed partial class UserFileSeeder(
         queue.SignalInPlace();
     }
 
-    /// <summary>Resumes serving a model from the owner's own files, as an earlier run of the daemon did.</summary>
+    /// <summary>Resumes serving a model from the user's own files, as an earlier run of the daemon did.</summary>
     public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
@@ -93,13 +95,13 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Checks whether the owner's files have changed since they were hashed, and stops or resumes advertising their
+    /// Checks whether the user's files have changed since they were hashed, and stops or resumes advertising their
     /// slices accordingly.
     /// </summary>
     public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
         CheckAsync(key, rereadsDamaged: false, stopping);
 
-    /// <summary>Checks the owner's model files for changes, and re-reads those that failed verification.</summary>
+    /// <summary>Checks the user's model files for changes, and re-reads those that failed verification.</summary>
     public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
     {
         verifier.Reset(key);
@@ -120,7 +122,7 @@ internal sealed partial class UserFileSeeder(
         if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
         if (store.Entries.Get(key.Model) is { } entry && !LocalCatalogueEntryStore.HaveSameSlices(entry, content.Entry))
             return;
-        // While the files were unavailable, this node may have started another replica in a donation.
+        // While the files were unavailable, this node may have started another replica in a donated folder.
         var other = known?.Folders[0].Key == key ? null : known;
         if (other is not null && !other.IsSupersededBy(local.Verified)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
@@ -136,7 +138,7 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Whether a BitTorrent engine error occurred because the owner changed a model file. If so, the file's slices are
+    /// Whether a torrent engine error occurred because the user changed a model file. If so, the file's slices are
     /// not advertised until it is restored. <paramref name="file"/> is null if the error names no file.
     /// </summary>
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
@@ -183,8 +185,8 @@ internal sealed partial class UserFileSeeder(
     }
 
     /// <summary>
-    /// Warns that the owner's model files have changed, and starts re-hashing those in which perhaps only the timestamp
-    /// changed. Returns the slices that await this check; peers are told that they are unavailable for now, not lost.
+    /// Warns of changed files, and starts re-hashing those whose size is the same. Returns the slices that await the
+    /// result, which are reported to peers as temporarily unavailable, not lost.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
         ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
@@ -209,10 +211,7 @@ internal sealed partial class UserFileSeeder(
         return changes;
     }
 
-    /// <summary>
-    /// Forgets each earlier folder of a model whose files have all changed or gone, because the model was evidently
-    /// moved from there.
-    /// </summary>
+    /// <summary>Forgets the model's other folders in which every file has changed or gone: the user moved it.</summary>
     private void ForgetOldLocations(LocalModelKey key)
     {
         warnings.ClearModel(key.Model);
@@ -243,10 +242,7 @@ internal sealed partial class UserFileSeeder(
         await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
-    /// <summary>
-    /// Whether there is no reason to load a model into the BitTorrent engine: it has no slices to serve or to
-    /// re-verify.
-    /// </summary>
+    /// <summary>Whether a model has no slices to serve, re-verify or scan for.</summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
         && !store.Models.Marks.Has(key, ModelFolderFlag.Scan);

@@ -6,15 +6,15 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 
 /// <summary>The findings of a <see cref="FolderScan"/>.</summary>
-/// <param name="Intact">Slices that the model lacks and that are complete and verified in this folder.</param>
-/// <param name="Incomplete">Slices that the model lacks and that have only some valid data here.</param>
+/// <param name="Intact">Slices not recorded in any folder, and found complete and correct here.</param>
+/// <param name="Incomplete">Slices not recorded in any folder, and found incomplete or corrupt here.</param>
 /// <param name="Duplicates">Slices that are stored in another folder and have data here too.</param>
 /// <param name="FreedBytes">Space regained by punching holes.</param>
 internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, SliceSet Duplicates, long FreedBytes);
 
 /// <summary>
 /// One search of a model folder for data that the database does not list. The constructor captures the model's state
-/// and must run on the loop that manages local replicas. The methods then run on another thread, and throw
+/// and must run on <see cref="ReplicaLoop"/>. The methods then run on another thread, and throw
 /// <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> if the folder cannot be read.
 /// </summary>
 internal sealed class FolderScan
@@ -43,7 +43,7 @@ internal sealed class FolderScan
     /// <summary>The slices that were stored in any of the model's folders when the scan started.</summary>
     public SliceSet Stored { get; }
 
-    /// <summary>The slices to search for: those that the database does not list in this folder.</summary>
+    /// <summary>The slices that the database does not list in this folder, excluding deleted ones.</summary>
     public SliceSet Candidates { get; }
 
     public long ReadFingerprint() => ModelFolderInspector.GetFingerprint(_model);
@@ -51,8 +51,8 @@ internal sealed class FolderScan
     public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
 
     /// <summary>
-    /// Verifies the slices found on disk, and frees the space of unused zero-filled blocks. Stops early once
-    /// <paramref name="isLoaded"/> returns false, meaning that the daemon has closed the model.
+    /// Verifies the slices found on disk, and punches holes where the unusable ones are filled with zeros. Stops early
+    /// once <paramref name="isLoaded"/> returns false.
     /// </summary>
     public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
     {

@@ -12,13 +12,12 @@ internal static class SparseHoleRestorer
     private const int BlockBytes = 1 << 20;
 
     /// <summary>
-    /// Frees the all-zero blocks in a file range that seems to have been sparse until a copy tool filled it with zeros.
-    /// Returns the bytes freed.
+    /// Punches holes over a range's all-zero blocks, if it seems to have been sparse. Returns the bytes freed.
     /// </summary>
     /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
-    /// <param name="isKnownIncomplete">Whether the slice failed verification. If not, a range that starts with real
-    /// data is probably complete, and is not read.</param>
-    /// <param name="writeLock">Held from each read to its punch. Writers take it before they start.</param>
+    /// <param name="isKnownIncomplete">Whether the slice failed verification. If false, the range is left alone unless
+    /// it starts with zeros.</param>
+    /// <param name="writeLock">Held while a block is read and punched, so that no writer comes in between.</param>
     /// <param name="isUnused">Called under the lock; false ends the work.</param>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>

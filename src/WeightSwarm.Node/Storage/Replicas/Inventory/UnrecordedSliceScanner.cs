@@ -17,19 +17,19 @@ internal sealed partial class UnrecordedSliceScanner(
     Func<IScrubReader> readers, ReplicaWorkQueue queue, ReplicaTable table, ModelTorrentManager torrents,
     SliceFlusher flusher, NodeStore store, DonationLedger ledger, Clock clock, ILogger<UnrecordedSliceScanner> log)
 {
-    // The last scan queued for each donation, so that each disk scans one model at a time.
+    // The last scan queued for each donated folder, so that each disk scans one model at a time.
     private readonly Dictionary<Guid, Task> _lastScans = [];
 
     /// <summary>
-    /// The result of scanning a folder for slices that the database lacks. <c>Findings</c> is null if the folder was
-    /// unchanged, still changing or unreadable.
+    /// A finished scan. <c>Findings</c> is null if the files were unreadable, unchanged since the last scan, or still
+    /// being modified.
     /// </summary>
     internal sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
         : ReplicaWorkQueue.WorkItem;
 
     /// <summary>
-    /// Starts scanning a model's folders for slices that the database lacks. Unless a scan was requested, each folder
-    /// is scanned at most once every <paramref name="planMs"/> milliseconds.
+    /// Starts a scan of each of a model's folders that has <see cref="FolderScanState.IsRequested"/> set, or was last
+    /// checked <paramref name="planMs"/> milliseconds ago or more.
     /// </summary>
     public void Update(LocalReplica replica, long planMs, CancellationToken stopping)
     {
@@ -42,7 +42,7 @@ internal sealed partial class UnrecordedSliceScanner(
                 store.Models.Marks.Clear(folder.Key, ModelFolderFlag.Scan);
                 state.IsFlagged = false;
             }
-            // The owner's own files are watched separately.
+            // The user's own files are watched separately.
             if (replica.InPlace && !state.IsFlagged) state.IsRequested = false;
             else if (state.IsRequested || clock.Now.MonotonicMs - state.StartedMs >= planMs)
                 Start(replica, folder, stopping);
@@ -64,10 +64,7 @@ internal sealed partial class UnrecordedSliceScanner(
             .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
     }
 
-    /// <summary>
-    /// Handles a finished folder scan. Syncs the intact slices that it found to disk, so that they count as this node's
-    /// replicas again.
-    /// </summary>
+    /// <summary>Flushes the intact slices that a scan found, so that they count as replicas again.</summary>
     public async Task OnScannedAsync(ScanCompleted completed, CancellationToken stopping)
     {
         var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
@@ -158,6 +155,6 @@ internal sealed partial class UnrecordedSliceScanner(
     [LoggerMessage(2097, LogLevel.Debug, "Cannot scan {Folder} for unrecorded slices; will retry: {Problem}")]
     private partial void LogFailed(string folder, string problem);
 
-    [LoggerMessage(2098, LogLevel.Information, "{Model}: freed {Bytes} bytes of zeros in {Folder}")]
+    [LoggerMessage(2098, LogLevel.Information, "{Model}: freed {Bytes} bytes in {Folder} by making files sparse again")]
     private partial void LogPunched(string model, long bytes, string folder);
 }

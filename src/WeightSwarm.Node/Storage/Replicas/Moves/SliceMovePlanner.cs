@@ -28,8 +28,8 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
     public Dictionary<Guid, long> PlannedBytes { get; } = [];
 
     /// <summary>Plans moves out of a donated folder; returns a request for the space still to be freed.</summary>
-    /// <param name="source">The donation.</param>
-    /// <param name="demand">The request; it may list duplicates, which the result does not.</param>
+    /// <param name="source">The folder to free space in.</param>
+    /// <param name="demand">May include <see cref="ReplicaFolder.Duplicates"/>; the result never does.</param>
     /// <param name="useOtherDonations">False if the whole node is being emptied.</param>
     public FreeUpSpaceRequest Plan(DonatedFolderStatus source, FreeUpSpaceRequest demand, bool useOtherDonations)
     {

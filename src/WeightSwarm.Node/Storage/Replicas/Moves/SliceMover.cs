@@ -13,7 +13,7 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Moves;
 
 /// <summary>
-/// Moves slices between local donated folders, one batch at a time, while they stay advertised and served.
+/// Moves model slices between this node's donated folders, a batch at a time, while they stay advertised and served.
 /// <para>
 /// The order is: copy; fsync; read the copy back from disk; switch the folder in the database, in one transaction;
 /// delete the source. A crash before the switch leaves a duplicate in the target, and one after it leaves a duplicate
@@ -26,7 +26,7 @@ internal sealed partial class SliceMover(
     ModelTorrentManager torrents, SlicePlacer placer, SliceTrashBin trash, DonatedDataEraser eraser,
     Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
 {
-    // Each batch ends with a reload of the model in the BitTorrent engine, which disconnects its peers.
+    // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.
     private const long BatchBytes = 4L << 30;
     private const long RetryMs = 60_000;
 
@@ -40,7 +40,7 @@ internal sealed partial class SliceMover(
     internal sealed record MoveCompleted(MoveBatch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
         : ReplicaWorkQueue.WorkItem;
 
-    /// <summary>Starts the first of the planned moves that can start, unless a batch is running.</summary>
+    /// <summary>Starts copying up to 4 GiB of the first move that is ready, unless a copy is running.</summary>
     public async Task UpdateAsync(IEnumerable<SliceMove> moves, CancellationToken stopping)
     {
         // A batch on a hanging disk may never end, but its model is unloaded then.
@@ -83,7 +83,7 @@ internal sealed partial class SliceMover(
         await SwitchAsync(replica, source, target, replica.GetSlicesIn(source, verified), stopping);
         if (!table.IsCurrent(replica)) return;
         if (completed.CorruptSlice is { } corrupt && replica[corrupt] == SliceState.Held)
-            holdings.MarkSuspect(replica, corrupt, "it failed verification during a move");
+            holdings.MarkSuspect(replica, corrupt, "it was found corrupt while being moved to another folder");
         if (completed.Error is { } error) OnFailed(completed.Batch, error);
         if (source.IsWritable && replica.GetSlicesIn(target, verified) is { IsEmpty: false } done)
             await eraser.EraseAsync(replica, source, done, stopping);
@@ -143,8 +143,8 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>
-    /// Postpones moves from the source folder to other local folders. Until then, its space can be freed only by
-    /// handing its slices over to other nodes.
+    /// Postpones local moves from the source folder for a minute. Meanwhile its space can be freed only by handing
+    /// slices over to peers.
     /// </summary>
     private MoveBatch? Postpone(SliceMove move)
     {
@@ -188,7 +188,7 @@ internal sealed partial class SliceMover(
         source.Scan.Changes++;
         replica.IsDeduplicated = false;
         await torrents.ReloadAsync(replica, stopping);
-        // A release that was decided for the old folder must not be applied to the new one.
+        // A deletion that was decided for the old folder must not be applied to the new one.
         await queue.DiscardRequestsAsync(inbox, replica.Entry.ModelId, stopping);
         if (table.IsCurrent(replica)) holdings.PublishHeld(replica);
         LogMoved(replica.Entry.Model, slices.Count, source.SaveFolder, target.SaveFolder);

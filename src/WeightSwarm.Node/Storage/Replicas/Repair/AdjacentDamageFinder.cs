@@ -4,8 +4,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Checks whether corruption extends into neighbouring slices, as a replaced file or a run of bad sectors can. Finding
-/// that only at the next scrub would keep a bad slice advertised, and would interrupt the first repair.
+/// Checks whether corruption extends into neighbouring slices, as with a replaced file or a run of bad sectors.
+/// Otherwise a bad neighbour would stay advertised until the next scrub, whose finding would then interrupt the running
+/// repair.
 /// </summary>
 internal sealed class AdjacentDamageFinder(Func<IScrubReader> readers, StoredSliceTracker holdings)
 {

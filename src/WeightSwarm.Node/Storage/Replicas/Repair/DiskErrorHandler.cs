@@ -45,7 +45,7 @@ internal sealed partial class DiskErrorHandler(
             foreach (var slice in slices.Where(replica.Held.Contains))
                 holdings.MarkSuspect(replica, slice, error.Message);
         if (isTemporary) warnings.SetTooManyOpenFiles($"{error.File}: {error.Message}");
-        else await BlameAsync(replica, error, slices, isWrite, stopping);
+        else await WarnAndBackOffAsync(replica, error, slices, isWrite, stopping);
         replica.StopRepairs();
         await fetcher.CancelAllAsync(replica, stopping);
         // On a full volume the engine goes on serving, and the next fetch restarts it.
@@ -82,7 +82,7 @@ internal sealed partial class DiskErrorHandler(
         return [.. used.Select(replica.GetFolder).Distinct().DefaultIfEmpty(replica.Folders[0])];
     }
 
-    private async Task BlameAsync(
+    private async Task WarnAndBackOffAsync(
         LocalReplica replica, TorrentFileError error, List<int> slices, bool isWrite, CancellationToken stopping)
     {
         var folders = FindSuspectFolders(replica, slices, isWrite);

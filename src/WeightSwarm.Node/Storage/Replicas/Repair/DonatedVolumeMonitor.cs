@@ -43,8 +43,8 @@ internal sealed partial class DonatedVolumeMonitor(
     }
 
     /// <summary>
-    /// Checks the donated disks for changes, such as an unmount, and returns whether the model had to be reloaded. If
-    /// so, the change explains an I/O error, which then does not indicate lost data.
+    /// Runs <see cref="UpdateAsync"/>, and returns whether a change such as an unmount reloaded the model. Call after
+    /// an I/O error: true means that the change caused it, and no data was lost.
     /// </summary>
     public async Task<bool> HasDiskChangedAsync(LocalReplica replica, CancellationToken stopping)
     {
@@ -88,8 +88,8 @@ internal sealed partial class DonatedVolumeMonitor(
     {
         var (donation, recorded) = (status.Donation, locals.ListInDonation(status.Donation.Id));
         var reason = age == FolderRollbackState.NewerThanDatabase
-            ? $"the database is older than {donation.Path}, perhaps restored from a backup"
-            : $"{donation.Path} is older than the database, perhaps rolled back to a snapshot";
+            ? $"the database is older than the data in {donation.Path}, perhaps restored from a backup"
+            : $"the data in {donation.Path} is older than the database, perhaps rolled back to a snapshot";
 
         foreach (var local in recorded.Where(local => !table.Models.ContainsKey(local.Key.Model)))
             holdings.PublishLost(local.Key.Model, local.Verified.Slices);
@@ -105,23 +105,23 @@ internal sealed partial class DonatedVolumeMonitor(
         LogOutOfStep(reason);
         warnings.Set(
             new ReplicaWarnings.ReverifyingWarningKey(donation.Path),
-            $"Some copies on this node are not counted until they have been verified again: {reason}",
-            "This happens in the background; to finish sooner, run `weightswarm verify`",
+            $"Some copies on this node do not count in the network until they have been verified again: {reason}",
+            "They are being verified in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)
                 .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
     }
 
-    [LoggerMessage(2090, LogLevel.Warning, "the donation {Folder} is away: {Reason}")]
+    [LoggerMessage(2090, LogLevel.Warning, "The donated folder {Folder} has become unavailable: {Reason}")]
     private partial void LogAway(string folder, string reason);
 
-    [LoggerMessage(2091, LogLevel.Information, "the donation {Folder} is back")]
+    [LoggerMessage(2091, LogLevel.Information, "The donated folder {Folder} is available again")]
     private partial void LogBack(string folder);
 
     [LoggerMessage(2093, LogLevel.Warning, "{Reason}; re-verifying the folder")]
     private partial void LogOutOfStep(string reason);
 
     [LoggerMessage(2099, LogLevel.Warning,
-        "Cancelled the deletion deadline of {Folder}, which passed while the folder was unavailable; its data is " +
+        "The deadline for emptying {Folder} passed while it was unavailable, and is cancelled; its data is " +
         "kept until it has been copied elsewhere")]
     private partial void LogDeadlineCancelled(string folder);
 }

@@ -10,16 +10,13 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Reports the slices of a disk that has been missing for longer than the network's grace period as lost, so that the
-/// planner can fetch them again to this node's other disks. The old files are reused if the disk returns.
+/// When a disk has been missing for longer than the network's grace period, reports its slices as lost, so that the
+/// planner can fetch them to this node's other disks. The old files are reused if the disk returns.
 /// </summary>
 internal sealed class MissingDiskLossReporter(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
-    /// <summary>
-    /// Reports slices on a long-missing disk as lost, so that they can be fetched again. Includes only those that a
-    /// peer can supply and that fit in this node's free donated space.
-    /// </summary>
+    /// <summary>Reports only the slices that a peer can supply and that fit in the free donated space.</summary>
     public async Task UpdateAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {

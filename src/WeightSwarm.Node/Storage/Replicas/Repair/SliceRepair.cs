@@ -16,9 +16,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Repairs slices that have corrupt pieces on disk. The slice is no longer advertised, the BitTorrent engine drops only
-/// the corrupt pieces, and their bytes are quarantined. Once all suspect slices are verified, only those pieces are
-/// fetched. The owner's own files stop being served but are never written to.
+/// Repairs model slices that have corrupt pieces. It stops advertising the slice, removes the corrupt pieces from the
+/// torrent engine and quarantines their bytes. Once the model's suspect slices are all verified, it fetches just the
+/// corrupt pieces. The user's own files are never repaired, only no longer served.
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
@@ -29,7 +29,7 @@ internal sealed partial class SliceRepair(
 {
     /// <summary>
     /// Handles the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
-    /// served by the BitTorrent engine.
+    /// served by the torrent engine.
     /// </summary>
     public async Task OnFindingAsync(SliceVerificationResult finding, CancellationToken stopping)
     {
@@ -61,7 +61,7 @@ internal sealed partial class SliceRepair(
             || await volumes.HasDiskChangedAsync(replica, stopping)
             || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
             || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
-        holdings.MarkSuspect(replica, slice, "it failed an audit");
+        holdings.MarkSuspect(replica, slice, "it failed a peer's audit");
         var timings = await inbox.GetTimingsAsync(stopping);
         store.Scrubs.RequestReread(
             replica.GetFolder(slice).Donation, replica.Entry.ModelId,
@@ -76,7 +76,7 @@ internal sealed partial class SliceRepair(
             && replica[finding.Slice] is (SliceState.Held or SliceState.Suspect) ? replica : null;
 
     /// <summary>
-    /// Whether a failed verification has a cause other than corruption: the owner changed a file, a volume is
+    /// Whether a failed verification has a cause other than corruption: the user changed a file, a volume is
     /// unavailable, or a file cannot be opened for now.
     /// </summary>
     private async Task<bool> IsBenignAsync(
@@ -123,7 +123,7 @@ internal sealed partial class SliceRepair(
         await adjacent.WithdrawDamagedNeighboursAsync(replica, finding);
         replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
         var folder = replica.GetFolder(slice);
-        // Never write to a disk that has read errors, or to the owner's files.
+        // Never write to a disk that has read errors, or to the user's files.
         var willFetch = folder.IsWritable && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (replica.IsShared || finding.Bad.IsEmpty) && await TryReserveAsync(replica, finding, stopping);
         if (willFetch)
@@ -165,7 +165,10 @@ internal sealed partial class SliceRepair(
         return true;
     }
 
-    /// <summary>Reports a failed repair to the planner. Keeps the intact pieces if no peer has the slice.</summary>
+    /// <summary>
+    /// Reports a slice that cannot be repaired as a failed fetch. If no peer has it, protects its intact pieces from
+    /// deletion, since they are the last copy.
+    /// </summary>
     private async Task GiveUpAsync(
         LocalReplica replica, ReplicaFolder folder, SliceVerificationResult finding, CancellationToken stopping)
     {
@@ -181,7 +184,7 @@ internal sealed partial class SliceRepair(
     {
         var (slice, path, first) = (finding.Slice, folder.Key.Folder, finding.Bad[0]);
         var bytes = finding.Bad.Sum(bad => replica.Content.Metainfo.GetPieceBytes(bad.Piece));
-        LogMending(replica.Entry.Model, slice, finding.Bad.Length, bytes, willFetch ? "fetched again" : "lost");
+        LogDamaged(replica.Entry.Model, slice, finding.Bad.Length, bytes, willFetch ? "fetched again" : "lost");
         bool IsOver() => !table.IsCurrent(replica, folder) || replica[slice] == SliceState.Held;
         if (!replica.InPlace && first.Fault == PieceFault.Missing)
         {
@@ -189,7 +192,7 @@ internal sealed partial class SliceRepair(
             if (willFetch || folder.Partial.Contains(slice))
                 warnings.Set(
                     new ReplicaWarnings.MissingFilesWarningKey(path), $"{replica.Entry.Model}: {file} is missing",
-                    $"If the donation is on a pool of disks, mount all of them{Container.MountAdvice}. The " +
+                    $"If the folder is on a pool of disks, mount all of them{Container.MountAdvice}. The " +
                     "file is served again when it reappears, or is fetched from a node that has it",
                     replica.Entry.ModelId, () => IsOver() || File.Exists(file));
             return;
@@ -199,17 +202,17 @@ internal sealed partial class SliceRepair(
             new ReplicaWarnings.CorruptSliceWarningKey(path, slice),
             $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
             replica.InPlace
-                ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +
-                    $"{ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add " +
-                    $"{ShellQuoting.Quote(path)}`"
-                : replica.IsShared ? "Other nodes will replace it"
+                ? "WeightSwarm never writes to your files, so restore the original data yourself, for example with " +
+                    $"`weightswarm restore {ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run " +
+                    $"`weightswarm add {ShellQuoting.Quote(path)}`"
+                : replica.IsShared ? "Other nodes will replace this copy"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
             replica.Entry.ModelId, replica.InPlace ? null : IsOver);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,
         "{Model}: slice {Slice} has {Pieces} bad pieces, {Bytes} bytes: {What}")]
-    private partial void LogMending(string model, int slice, int pieces, long bytes, string what);
+    private partial void LogDamaged(string model, int slice, int pieces, long bytes, string what);
 
     [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be repaired now: {Problem}")]
     private partial void LogNotRepaired(int slice, string problem);

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
 /// Finds models that are on disk but not in the database, because the database was lost or the disk came from another
-/// node. This includes links to the user's own files. Models with a known catalogue entry are queued for verification;
-/// everything else is left alone.
+/// node. It searches the donated folders, and the state folder's symbolic links to the user's own files. Models with a
+/// known catalogue entry are queued for verification; the rest are left alone.
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmCoreWorkQueue inbox, ModelMetadataProvider contents,
@@ -23,10 +23,7 @@ internal sealed partial class UnrecordedReplicaFinder(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// State that is checked periodically. Any change to it immediately starts a search for models that are on disk but
-    /// not in the database.
-    /// </summary>
+    /// <summary>The inputs of a search, compared every second. A change starts the next search early.</summary>
     private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -53,7 +50,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
-            // A donation's volume can disappear at any time. It is searched again when it returns.
+            // A donated volume can disappear at any time. It is searched again when it returns.
             LogNotReadable(e.Message);
         }
     }
@@ -91,7 +88,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
         ImmutableArray<UserFileFingerprint> files =
             donation is null ? SeededUserFolder.ReadStamps(content.Manifest, key.Folder) : [];
-        // The owner's disk is unavailable; a later pass checks it again.
+        // The user's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         queue.Post(
             new ReplicaWorkQueue.RegisterReplicaRequest(
@@ -119,6 +116,7 @@ internal sealed partial class UnrecordedReplicaFinder(
                 yield return (model, path);
     }
 
-    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the database: {Problem}")]
+    [LoggerMessage(2040, LogLevel.Warning,
+        "Cannot search the disks for models that the database does not list: {Problem}")]
     private partial void LogNotReadable(string problem);
 }

@@ -8,7 +8,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients. Does nothing on loopback.
+/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients. Does nothing if the daemon
+/// listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
     DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, ReplicaTable table,

@@ -18,8 +18,8 @@ internal sealed class DhtAnnounceRound
     private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns up to <paramref name="maxCount"/> torrents not yet announced in this round: models stored by the fewest
-    /// nodes first, then their BitTorrent v1 torrents in the same order. Includes models added since the round started.
+    /// Returns the next torrents to announce, each only once per instance. Hybrid torrents come before v1 torrents, and
+    /// models with the fewest holders first. The list of models may grow between calls.
     /// </summary>
     public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)
     {
@@ -31,6 +31,6 @@ internal sealed class DhtAnnounceRound
     /// <summary>Returns the delay between announcing one torrent in the DHT and the next, in milliseconds.</summary>
     public static long GetGapMs(int torrents) => Math.Clamp(TargetRoundMs / Math.Max(torrents, 1), MinGapMs, MaxGapMs);
 
-    /// <summary>Returns the interval at which DHT announcement of all torrents starts again, in milliseconds.</summary>
+    /// <summary>Returns the time from the start of one round to the start of the next, in milliseconds.</summary>
     public static long GetLengthMs(int torrents) => Math.Max(MinRoundMs, torrents * GetGapMs(torrents));
 }

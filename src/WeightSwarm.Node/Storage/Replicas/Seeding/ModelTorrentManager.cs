@@ -9,9 +9,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Manages the models in the torrent engine, each with exactly the pieces that this node trusts. The engine keeps a
-/// model's files open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>, and nothing else may modify them in
-/// that time.
+/// Adds models to the torrent engine and removes them, telling it which pieces are verified. The engine keeps a model's
+/// files open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>, and nothing else may modify them in that
+/// time.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
     TorrentEngineHost host, ReplicaPeerConnector holders, StoredSliceTracker holdings,
@@ -77,7 +77,7 @@ internal sealed partial class ModelTorrentManager(
     }
 
     /// <summary>
-    /// Adds a model to the BitTorrent engine again after its files were closed. If the engine rejects it, none of its
+    /// Adds a model to the torrent engine again after its files were closed. If the engine rejects it, none of its
     /// slices are advertised until it is loaded again.
     /// </summary>
     public async Task ReopenAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
@@ -93,7 +93,7 @@ internal sealed partial class ModelTorrentManager(
     }
 
     /// <summary>
-    /// Re-adds a model to the BitTorrent engine with only its intact pieces, after pieces were found corrupt or were
+    /// Re-adds a model to the torrent engine with only its intact pieces, after pieces were found corrupt or were
     /// recovered.
     /// </summary>
     public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
@@ -112,7 +112,7 @@ internal sealed partial class ModelTorrentManager(
             await ReloadAsync(replica, stopping);
     }
 
-    /// <summary>Restarts a torrent that a failed write stopped, with only its trusted pieces.</summary>
+    /// <summary>Restarts a torrent after a file error, forgetting the pieces of unfinished slices.</summary>
     public async Task RestartAsync(LocalReplica replica, CancellationToken stopping)
     {
         await CloseAsync(replica, stopping);
@@ -125,7 +125,10 @@ internal sealed partial class ModelTorrentManager(
     public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping) =>
         CancelAndUnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
 
-    /// <summary>Fails a model's fetches and unloads it. Returns whether the engine closed its files in time.</summary>
+    /// <summary>
+    /// Reports a model's fetches as failed, and removes it from the engine and the table. Returns whether the engine
+    /// closed the files in time.
+    /// </summary>
     public Task<bool> CancelAndUnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
     {
         FailFetches(replica);
@@ -157,7 +160,7 @@ internal sealed partial class ModelTorrentManager(
     public Task<bool[]?> GetPiecesAsync(LocalReplica replica, CancellationToken stopping) =>
         Engine.GetPiecesAsync(replica.Key, stopping);
 
-    /// <summary>Connects to all online nodes that store or are fetching a model. Known peers are ignored.</summary>
+    /// <summary>Connects to the online nodes that store or are fetching a model, unless already connected.</summary>
     public Task ConnectAsync(LocalReplica replica, CancellationToken stopping) => replica.IsShared
         ? holders.ConnectAsync(Engine, replica.Key, replica.Entry.ModelId, replica.Wanted, stopping)
         : Task.CompletedTask;
@@ -173,6 +176,6 @@ internal sealed partial class ModelTorrentManager(
         foreach (var slice in replica.Wanted.Concat(replica.Flushing.Slices)) holdings.FailFetch(replica, slice);
     }
 
-    [LoggerMessage(2002, LogLevel.Error, "The engine rejected {Model}: {Problem}")]
+    [LoggerMessage(2002, LogLevel.Error, "The torrent engine rejected {Model}: {Problem}")]
     private partial void LogRejectedByEngine(string model, string problem);
 }

@@ -8,8 +8,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Gives the BitTorrent engine what it needs to load a model's torrents later, on demand. The piece hashes are not read
-/// until then.
+/// Creates the <see cref="OnDiskMetainfo"/> from which the torrent engine loads a model on demand. The piece hashes are
+/// not read until then.
 /// </summary>
 internal static class ReplicaTorrentDescriber
 {
@@ -26,10 +26,7 @@ internal static class ReplicaTorrentDescriber
         return Describe(replica.Content.Metainfo, key, key, () => replica.Content.Metainfo.ToVersion1Bytes());
     }
 
-    /// <summary>
-    /// Checks, by size alone, that a replica's files are on disk. Each file must be long enough for its stored slices,
-    /// including those in the trash. The model's zero-length files must exist too.
-    /// </summary>
+    /// <summary>Whether each file is long enough for its held and trashed slices, and each empty file exists.</summary>
     public static bool HasAllFiles(LocalReplica replica)
     {
         try

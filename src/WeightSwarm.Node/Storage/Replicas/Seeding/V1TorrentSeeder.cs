@@ -6,12 +6,12 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Serves each model's files read-only as a v1 torrent under a second info-hash, for stock clients that cannot read
-/// hybrid torrents. It is recreated when the held slices change, and never fetches anything.
+/// Serves each model read-only as a v1 torrent under a second info-hash, for clients that cannot read hybrid torrents.
+/// That torrent never fetches, and is recreated when the stored slices change.
 /// </summary>
 internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1TorrentSeeder> log)
 {
-    /// <summary>Updates a model's v1 torrent to serve the held slices.</summary>
+    /// <summary>Recreates a model's v1 torrent if <see cref="LocalReplica.Held"/> has changed.</summary>
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         // While slices keep arriving, wait and recreate it once at the end.
