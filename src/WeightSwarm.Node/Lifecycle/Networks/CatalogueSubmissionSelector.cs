@@ -8,13 +8,14 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// A local model that the owner may submit to a network's catalogue. <c>Slices</c> counts the verified model slices on
-/// this node. <c>Restriction</c> says why choosing "all models" would skip the model.
+/// A local model that the user may offer to a network's catalogue. <c>Slices</c> counts its verified slices on this
+/// node. <c>Restriction</c> says why it must not be offered unless named explicitly. <c>IsUnshared</c> means that the
+/// user ran <c>unshare</c> on it.
 /// </summary>
 internal sealed record CatalogueSubmissionCandidate(
     Entry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);
 
-/// <summary>Lists this node's models and finds those that the owner chose to submit to a catalogue.</summary>
+/// <summary>Selects the local models that the user asked to offer to a network's catalogue.</summary>
 internal static class CatalogueSubmissionSelector
 {
     /// <summary>Lists all local models, ordered by name.</summary>
@@ -48,7 +49,7 @@ internal static class CatalogueSubmissionSelector
     }
 
     /// <summary>
-    /// Returns the catalogue entries of the models that the owner named. A named model may be submitted even if it is
+    /// Returns the catalogue entries of the models that the user named. A named model may be submitted even if it is
     /// private or withdrawn.
     /// </summary>
     /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
@@ -57,7 +58,7 @@ internal static class CatalogueSubmissionSelector
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
     /// <summary>
-    /// Returns the catalogue entries to submit if the owner chose to submit all local models. Skips withdrawn and
+    /// Returns the catalogue entries to submit if the user chose to submit all local models. Skips withdrawn and
     /// unshared models and, unless requested, those from a private network.
     /// </summary>
     public static IEnumerable<Entry> SelectAll(
@@ -87,8 +88,8 @@ internal static class CatalogueSubmissionSelector
         {
             { IsUnshared: true } => throw new ControlException(
                 CommandExitCode.Refused, "unshared",
-                $"{found[0].Model} was unshared, so a rule blocks it; find the rule's number with "
-                    + "`weightswarm declined`, and remove it with `weightswarm accept N`"),
+                $"{found[0].Model} was unshared, which added a rule that declines it; find the rule's number with "
+                    + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new ControlException(
                 CommandExitCode.Incomplete, "not-held",
                 $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),

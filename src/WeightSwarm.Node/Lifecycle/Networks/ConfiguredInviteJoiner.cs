@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
 /// At startup, joins the network whose invite is set in an environment variable. Never leaves a network, and does not
-/// rejoin one that the owner has left. No member needs to be online, because the node keeps trying to connect.
+/// rejoin one that the user has left. No member needs to be online, because the node keeps trying to connect.
 /// </summary>
 internal sealed partial class ConfiguredInviteJoiner(
     NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmCoreWorkQueue inbox,
@@ -81,7 +81,7 @@ internal sealed partial class ConfiguredInviteJoiner(
     }
 
     [LoggerMessage(2220, LogLevel.Information,
-        "Joined the network in {Variable}; its members are dialled until one answers")]
+        "Joined a network with the invite in {Variable}; trying its members until one answers")]
     private partial void LogJoined(string variable);
 
     [LoggerMessage(2221, LogLevel.Information,

@@ -7,10 +7,11 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
-/// <summary>A network invite, with an optional host name and a reachability warning to show to the user.</summary>
-/// <param name="Invite">The invite.</param>
-/// <param name="At">The announced name for <c>network join --at</c>, which an invite cannot contain; or null.</param>
-/// <param name="Warning">Why the invite may not work from another location; empty if there is no reason.</param>
+/// <summary>
+/// An invite with what the user must be told about it. <c>At</c> is this node's announced host name, if any, to pass to
+/// <c>network join --at</c>: an invite holds only IP addresses. <c>Warning</c> says why the invite may not work from
+/// elsewhere, or is empty.
+/// </summary>
 internal sealed record PreparedInvite(NetworkInvite Invite, HostAndPort? At, string Warning);
 
 /// <summary>Creates invites with addresses of this node and of other members.</summary>

@@ -64,11 +64,12 @@ internal sealed class JoinConnectivityProbe(
             $"{Start}: " + (tried.Count == 0 ? "the invite contains no address" : $"tried {string.Join(", ", tried)}") +
                 $". The daemon keeps trying{(options.IsLoopbackOnly ? "" : ", also through the DHT")}; " +
                 "`weightswarm peers` shows the result.",
-            "One member must be running and accept connections. The sender of the invite can forward TCP port " +
-                $"{port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and UDP) on " +
-                $"their router; then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
-            $"Or forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have the sender run " +
-                $"this command with `--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",
+            "At least one node of the network must be running and reachable. The sender of the invite can forward " +
+                $"TCP port {port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and " +
+                $"UDP) on their router; then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
+            $"Alternatively, forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have the " +
+                "sender of the invite run this command with " +
+                $"`--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",
         ];
     }
 }

@@ -39,7 +39,7 @@ internal sealed class NetworkMembershipManager(
         if (!fromCurrent && network.Network is { } current)
             throw CreateHasNetworkError(
                 current,
-                "add --from-current to replace it with a new network that has the same catalogue, " +
+                "add --from-current to replace it with a new network that has the same catalogue, or " +
                 "run `weightswarm network leave` first");
         using var founder = NodeKey.Generate();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
@@ -49,8 +49,8 @@ internal sealed class NetworkMembershipManager(
     }
 
     /// <summary>
-    /// Joins the network named in an invite, and stores its addresses and those in <paramref name="at"/> (HOST:PORT or
-    /// HOST). For the current network it only adds the addresses. Returns whether the network changed; if not,
+    /// Joins an invite's network, and stores the invite's addresses and those in <paramref name="at"/> (HOST:PORT or
+    /// HOST). Returns whether the network changed. If the node is already a member, only the addresses are added, and
     /// <paramref name="offer"/> (the models to submit) is ignored.
     /// </summary>
     public async Task<(bool Changed, JoinBootstrapAddresses Targets)> JoinAsync(
@@ -125,8 +125,8 @@ internal sealed class NetworkMembershipManager(
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new ControlException(
                 CommandExitCode.Refused, "clock-wrong",
-                "this machine's clock disagrees with its network, so the new network would get wrong dates; set the "
-                    + "clock and try again");
+                "this machine's clock disagrees with its network, so the copied catalogue would get wrong dates; set "
+                    + "the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 

@@ -15,7 +15,7 @@ internal sealed class DonatedDiskModelFinder
     private bool _hasDonation;
 
     /// <summary>Groups the disks' model folders by model. Warns of and skips disks with no donated folder.</summary>
-    /// <exception cref="ControlException">A path is not a folder, or no disk has a readable donation.</exception>
+    /// <exception cref="ControlException">A path is not a folder, or no donated folder is readable.</exception>
     public static IReadOnlyList<ModelFoundOnDisks> FindModels(
         IReadOnlyList<string> disks, Action<string> warn, CancellationToken cancellation)
     {

@@ -20,7 +20,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
     /// <summary>The first I/O error; null if there was none.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Opens one of a model's folders, whose slice size may differ from that of the others.</summary>
+    /// <summary>Opens a model folder. If it has one file per slice, infers the slice size from those files.</summary>
     public static FolderPieceReader Open(Metainfo metainfo, string folder, ModelFoundOnDisks model) =>
         new(metainfo, folder, SliceSizeDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Describes how much of one model a set of disks holds.</summary>
+/// <summary>How much of one model is on the disks given to <c>ls --from</c>.</summary>
 /// <param name="Id">The info-hash.</param>
 /// <param name="Entry">The model's entry; null if no disk has a readable one.</param>
 /// <param name="Folders">The model's folders on the disks.</param>
@@ -13,7 +13,7 @@ public sealed record ModelCoverageOnDisks(
     string Id, CatalogueEntrySummary? Entry, IReadOnlyList<string> Folders, IReadOnlyList<MissingFileRange>? Missing,
     string Problem)
 {
-    /// <summary>Number of the model's bytes on the disks; null if its recovery metadata is unusable.</summary>
+    /// <summary>The bytes found; null if the model's manifest, .torrent or catalogue entry is unusable.</summary>
     public long? PresentBytes => Entry?.Bytes - Missing?.Sum(range => range.Bytes);
 
     /// <summary>
@@ -21,7 +21,7 @@ public sealed record ModelCoverageOnDisks(
     /// reports progress; otherwise any piece with allocated blocks counts as present. Read errors and damage go to
     /// <paramref name="warn"/>. Cancellation takes effect within one piece.
     /// </summary>
-    /// <exception cref="ControlException">A path is wrong, or no disk has a donation.</exception>
+    /// <exception cref="ControlException">A path is wrong, or no disk has a donated folder.</exception>
     public static IReadOnlyList<ModelCoverageOnDisks> List(
         IReadOnlyList<string> disks, bool verify, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation) =>

@@ -9,15 +9,13 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// One model's folders (absolute paths) on any number of donated disks, identified by info-hash. Their recovery
-/// metadata is untrusted: reads are bounded, and each metadata file is taken from the first disk on which it matches
-/// the hash in the catalogue entry. Signatures are not checked.
+/// The folders (absolute paths) of one model on any number of donated disks. Reads their recovery metadata: the
+/// catalogue entry, manifest and .torrent stored next to the data. That is untrusted, so reads are bounded, and a file
+/// is used only if it matches its hash in the entry. Signatures are not checked.
 /// </summary>
 internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>
-    /// The readable copies of the model's catalogue entry that were saved in its folders; may be empty.
-    /// </summary>
+    /// <summary>The readable copies of the catalogue entry in the folders; may be empty.</summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
     /// <summary>

@@ -29,8 +29,9 @@ internal sealed class OfflineDiskRestorer(
         var (content, problem) = model.Load();
         return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new ControlException(
             CommandExitCode.Incomplete, "no-metainfo",
-            $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. Add any other disk with a part of " +
-            "this model to --from, or use `weightswarm donate --take-over` on a node of its network");
+            $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
+            "this model, add it to --from; or run `weightswarm donate --take-over` on a node whose network lists " +
+            "the model");
     }
 
     /// <summary>Restores all selected files to the target folder, or none if any byte range is missing.</summary>
@@ -61,7 +62,7 @@ internal sealed class OfflineDiskRestorer(
         }, []);
     }
 
-    /// <summary>Compares a folder with the manifest from the disks, and changes nothing.</summary>
+    /// <summary>Checks the files in <paramref name="target"/> against the model's manifest. Changes nothing.</summary>
     public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
@@ -184,7 +185,7 @@ internal sealed class OfflineDiskRestorer(
         byte[]? bytes;
         using (FileUserImpersonation.ReadAsRoot()) bytes = model.ReadProof(Entry);
         return bytes is null
-            ? CommitProofResult.Miss("the proof that its files match their Git commit is not on these disks")
+            ? CommitProofResult.Miss("these disks lack the proof that the model's files match its Git commit")
             : CommitProofProvider.CheckFiles(bytes, content, files, target, cancellation);
     }
 }

@@ -30,13 +30,13 @@ internal sealed class OrphanedDonatedFolderImporter(
         var unknown = importer.Import(folder.Path, cancellation);
         if (unknown.Count > 0)
             warnings.Add($"models in {folder.Path} without usable recovery metadata: {unknown.Count}. Their files " +
-                "are kept, and will be used once this node's network lists them and a peer has their .torrent");
+                "are kept, and will be used once they are in the catalogue and a peer supplies their .torrent");
         foreach (var (id, _) in DonatedFolderStructure.ListModels(folder.Path))
             if (table.Models.TryGetValue(id, out var served) && served.InPlace
                 && served.Held.Count < served.Entry.Slices)
                 warnings.Add(
-                    $"this node serves {served.Entry.Model} from {served.Folders[0].Key.Folder}, so its parts in " +
-                    $"{folder.Path} are kept but not served. To use them: `weightswarm restore " +
+                    $"this node already serves {served.Entry.Model} from your folder {served.Folders[0].Key.Folder}, " +
+                    $"so its parts in {folder.Path} are kept but not served. To use them: `weightswarm restore " +
                     $"{id.ToString()[..16]} DIR --from {ShellQuoting.Quote(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);
     }
@@ -45,7 +45,7 @@ internal sealed class OrphanedDonatedFolderImporter(
     {
         // No daemon uses a folder without a readable marker.
         if (folder.Marker is not { } marker) return;
-        // Older daemons ignore the probe, so an open connection to the owner counts too.
+        // Older daemons ignore the probe, so an open connection to the marker's node counts too.
         if (await DonatedFolderInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || sessions.Peers.Any(peer => peer.ToString() == marker.Node))
             throw new ControlException(

@@ -18,8 +18,8 @@ internal static class RecoveryMetadataFiles
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 
     /// <summary>
-    /// Renders the recovery metadata files, most important first. Empty content means that the file must not exist.
-    /// Files whose input is null are omitted, so that an earlier version stays on the disk.
+    /// Renders the files, most important first. An empty result for a file means: delete it. A null argument omits its
+    /// files, so any existing version of them is left alone.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ValidatedModelMetadata content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,

@@ -6,10 +6,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Imports the metadata that is kept next to the models in each donated folder for recovery. Runs at startup, when a
-/// folder is donated or its disk returns, and when a stored .torrent has been lost. As a side effect, its polling shows
-/// a <see cref="DonatedFolderInUseCheck"/> that this daemon is using the folder, even while the replica storage layer
-/// is busy.
+/// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, when it is donated or its disk
+/// returns, and when a stored .torrent has been lost. Polling the folders also answers any
+/// <see cref="DonatedFolderInUseCheck"/>, even while <c>ReplicaLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
@@ -20,7 +19,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 
-    // Monotonic time of the next import, for the donations that are present.
+    // Monotonic time of the next import, for each available donated folder.
     private readonly Dictionary<Guid, long> _dueMs = [];
 
     protected override async Task ExecuteAsync(CancellationToken stopping)

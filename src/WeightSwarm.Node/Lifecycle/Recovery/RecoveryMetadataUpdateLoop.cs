@@ -13,8 +13,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Keeps the recovery metadata of every model on a donated disk up to date. The disk is accessed only when a model is
-/// opened, when the data behind its metadata changes, and once a day to detect damage.
+/// Keeps each stored model's recovery metadata up to date: the files that let it be restored from its disk alone.
+/// Accesses the disk only when a model is loaded, when its catalogue entry or commit proof changes, and once a day to
+/// detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
     RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmCoreWorkQueue inbox,
@@ -30,7 +31,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder),
         MetadataWriteAttempt> _attempts = new();
 
-    /// <summary>The values whose change triggers a metadata update. <c>Epoch</c> rises with each daily check.</summary>
+    /// <summary>A folder's files are checked when any of these changes. <c>Epoch</c> rises once a day.</summary>
     private sealed record MetadataInputs(
         ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 

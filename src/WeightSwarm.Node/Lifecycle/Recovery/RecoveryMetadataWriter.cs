@@ -21,7 +21,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     /// Atomically rewrites each metadata file that is out of date. Does nothing if the model's folder is gone.
     /// </summary>
     /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
-    /// <exception cref="IOException">The donation is unavailable, or its disk fails.</exception>
+    /// <exception cref="IOException">The donated folder is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     public long Write(ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
     {
@@ -98,9 +98,9 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
 
     private void Delete(Guid donation, string path)
     {
-        if (FileMetadata.Read(path) is not { } facts) return;
+        if (FileMetadata.Read(path) is not { } file) return;
         File.Delete(path);
-        ledger.AddUsed(donation, -facts.AllocatedBytes);
+        ledger.AddUsed(donation, -file.AllocatedBytes);
     }
 
     private static long Measure(string path) => FileMetadata.Read(path)?.AllocatedBytes ?? 0;

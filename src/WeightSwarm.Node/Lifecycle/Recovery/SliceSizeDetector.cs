@@ -4,8 +4,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Infers the slice size of a folder from the names and lengths of its slice files. Catalogue entries are not reliable
-/// for this: the folder may have none, and files keep their layout when a later network slices the model differently.
+/// Infers the slice size of a model stored as one file per slice, from those files' names and lengths. The catalogue
+/// entry is not reliable for this: it may be missing, or come from a network with another slice size than the one in
+/// which the files were written.
 /// </summary>
 internal static class SliceSizeDetector
 {

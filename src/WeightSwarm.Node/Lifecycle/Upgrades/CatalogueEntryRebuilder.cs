@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
 /// At startup, rebuilds catalogue entries that version 0.1 deleted, from each local model's stored .torrent and
-/// manifest. The lost record may have withdrawn the model from the network, so a rebuilt entry is not published until
-/// the owner submits the model again.
+/// manifest. The deleted entry might have been a withdrawal, so a rebuilt one is not published until the user offers
+/// the model again.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
     NodeStore store, StateFolder state, SwarmCoreWorkQueue inbox, ReplicaWorkQueue replica, ILoggerFactory logs,
@@ -79,6 +79,7 @@ internal sealed partial class CatalogueEntryRebuilder(
     }
 
     [LoggerMessage(2820, LogLevel.Warning,
-        "The catalogue entry of {Model} was lost and has been rebuilt; `weightswarm network offer` shares it again")]
+        "The catalogue entry of {Model} was lost and has been rebuilt; run `weightswarm network offer` to share " +
+        "the model again")]
     private partial void LogRebuilt(string model);
 }
