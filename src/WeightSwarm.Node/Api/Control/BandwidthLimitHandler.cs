@@ -15,9 +15,6 @@ internal sealed class BandwidthLimitHandler(
 
     private const int MaxRules = 64;
 
-    public Task<LimitsReply> ShowLimitsAsync(ShowLimitsRequest request, CancellationToken cancellation) =>
-        BuildReplyAsync(cancellation);
-
     public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
     {
         var hasRate = request.HasUp || request.HasDown;
@@ -65,10 +62,10 @@ internal sealed class BandwidthLimitHandler(
     {
         await bandwidth.SetAsync(schedule, cancellation);
         await pausing.ApplyAsync(cancellation);
-        return await BuildReplyAsync(cancellation);
+        return await ShowLimitsAsync(cancellation);
     }
 
-    private async Task<LimitsReply> BuildReplyAsync(CancellationToken cancellation)
+    public async Task<LimitsReply> ShowLimitsAsync(CancellationToken cancellation)
     {
         var reply = new LimitsReply { InForce = await GetLimitsInForceAsync(cancellation) };
         var commanded = bandwidth.Commanded.Rules;

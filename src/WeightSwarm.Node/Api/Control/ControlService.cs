@@ -8,26 +8,23 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>The gRPC service on the control socket. Forwards each call to the handler for its command group.</summary>
 internal sealed class ControlService(
     StatusHandler status, NetworkCommandHandler network, DonatedSpaceHandler donations, ModelCommandHandler models,
-    ModelDownloadHandler hubs,
-    RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health, PlanCommandHandler planning,
-    WhatIfPlanHandler whatIf,
-    CuratorCommandHandler curation, DeclineModelsHandler consent, StopSharingHandler unsharing, PinHandler pins,
-    BandwidthLimitHandler limits, ConfigCommandHandler settings,
-    NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing,
-    NotificationCommandHandler notifying,
-    PingHandler ping, DashboardCommandHandler web,
-    FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving,
-    SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
+    ModelDownloadHandler downloads, RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health,
+    PlanCommandHandler planning, WhatIfPlanHandler whatIf, CuratorCommandHandler curation,
+    DeclineModelsHandler declining, StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits,
+    ConfigCommandHandler settings, NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing,
+    NotificationCommandHandler notifying, PingHandler ping, DashboardCommandHandler web, FindModelHandler finding,
+    LocateModelFilesHandler locating, LeaveNetworkHandler leaving, SingleCopyAcknowledgement singleCopy,
+    CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
-        status.StatusAsync(request, context.CancellationToken);
+        status.StatusAsync(context.CancellationToken);
 
     public override Task<PingReply> Ping(PingRequest request, ServerCallContext context) =>
         ping.PingAsync(context.CancellationToken);
 
     public override Task<PeersReply> Peers(PeersRequest request, ServerCallContext context) =>
-        status.PeersAsync(request, context.CancellationToken);
+        status.PeersAsync(context.CancellationToken);
 
     public override Task<NetworkReply> CreateNetwork(CreateNetworkRequest request, ServerCallContext context) =>
         network.CreateNetworkAsync(request, context.CancellationToken);
@@ -36,7 +33,7 @@ internal sealed class ControlService(
         network.JoinNetworkAsync(request, context.CancellationToken);
 
     public override Task<NetworkReply> ShowNetwork(ShowNetworkRequest request, ServerCallContext context) =>
-        network.ShowNetworkAsync(request, context.CancellationToken);
+        network.ShowNetworkAsync(context.CancellationToken);
 
     public override Task<NetworkReply> SetNetwork(SetNetworkRequest request, ServerCallContext context) =>
         network.SetNetworkAsync(request, context.CancellationToken);
@@ -62,13 +59,13 @@ internal sealed class ControlService(
     }
 
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
-        network.InviteAsync(request, context.CancellationToken);
+        network.InviteAsync(context.CancellationToken);
 
     public override Task<DonationsReply> Donate(DonateRequest request, ServerCallContext context) =>
         donations.DonateAsync(request, context.CancellationToken);
 
     public override Task<DonationsReply> Donations(DonationsRequest request, ServerCallContext context) =>
-        donations.GetDonationsAsync(request, context.CancellationToken);
+        donations.GetDonationsAsync(context.CancellationToken);
 
     public override Task<DrainReply> Drain(DrainRequest request, ServerCallContext context) =>
         donations.DrainAsync(request, context.CancellationToken);
@@ -86,12 +83,12 @@ internal sealed class ControlService(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
             ? models.AddAsync(request, GetCaller(context), responseStream, context.CancellationToken)
-            : hubs.AddAsync(request, responseStream, context.CancellationToken);
+            : downloads.AddAsync(request, responseStream, context.CancellationToken);
 
     public override Task<PreviewReply> Preview(AddRequest request, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
             ? models.PreviewAsync(request, GetCaller(context), context.CancellationToken)
-            : hubs.PreviewAsync(request, context.CancellationToken);
+            : downloads.PreviewAsync(request, context.CancellationToken);
 
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) =>
         adopting.SurveyAsync(request, context.CancellationToken);
@@ -100,13 +97,13 @@ internal sealed class ControlService(
         AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
         adopting.AdoptAsync(request, GetCaller(context), responseStream, context.CancellationToken);
 
-    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => hubs.ListAsync();
+    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => downloads.ListAsync();
 
     public override Task<JobsReply> CancelJob(CancelJobRequest request, ServerCallContext context) =>
-        hubs.CancelAsync(request);
+        downloads.CancelAsync(request);
 
     public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
-        models.ListAsync(request, context.CancellationToken);
+        models.ListAsync(context.CancellationToken);
 
     public override Task<FindReply> Find(FindRequest request, ServerCallContext context) =>
         finding.FindAsync(request, context.CancellationToken);
@@ -134,7 +131,7 @@ internal sealed class ControlService(
         health.ReadAsync(request, context.CancellationToken);
 
     public override Task<PlanReply> Plan(PlanRequest request, ServerCallContext context) =>
-        planning.PlanAsync(request, context.CancellationToken);
+        planning.PlanAsync(context.CancellationToken);
 
     public override Task<WhyReply> Why(WhyRequest request, ServerCallContext context) =>
         planning.WhyAsync(request, context.CancellationToken);
@@ -143,7 +140,7 @@ internal sealed class ControlService(
         whatIf.WhatIfAsync(request, context.CancellationToken);
 
     public override Task<CuratorsReply> ListCurators(ListCuratorsRequest request, ServerCallContext context) =>
-        curation.ListCuratorsAsync(request, context.CancellationToken);
+        curation.ListCuratorsAsync(context.CancellationToken);
 
     public override Task<CuratorsReply> AddCurator(AddCuratorRequest request, ServerCallContext context) =>
         curation.AddCuratorAsync(request, context.CancellationToken);
@@ -152,7 +149,7 @@ internal sealed class ControlService(
         curation.RemoveCuratorAsync(request, context.CancellationToken);
 
     public override Task<ProposalsReply> Proposals(ProposalsRequest request, ServerCallContext context) =>
-        curation.ListProposalsAsync(request, context.CancellationToken);
+        curation.ListProposalsAsync(context.CancellationToken);
 
     public override Task<ProposalsReply> AcceptProposal(AcceptProposalRequest request, ServerCallContext context) =>
         curation.AcceptProposalAsync(request, context.CancellationToken);
@@ -164,16 +161,16 @@ internal sealed class ControlService(
         curation.WithdrawAsync(request, context.CancellationToken);
 
     public override Task<DeclinedReply> Decline(DeclineRequest request, ServerCallContext context) =>
-        consent.DeclineAsync(request, context.CancellationToken);
+        declining.DeclineAsync(request, context.CancellationToken);
 
     public override Task<DeclinedReply> Declined(DeclinedRequest request, ServerCallContext context) =>
-        consent.ListDeclinedAsync(request, context.CancellationToken);
+        declining.ListDeclinedAsync(context.CancellationToken);
 
     public override Task<DeclinedReply> Accept(AcceptRequest request, ServerCallContext context) =>
-        consent.AcceptAsync(request, context.CancellationToken);
+        declining.AcceptAsync(request, context.CancellationToken);
 
     public override Task<LimitsReply> ShowLimits(ShowLimitsRequest request, ServerCallContext context) =>
-        limits.ShowLimitsAsync(request, context.CancellationToken);
+        limits.ShowLimitsAsync(context.CancellationToken);
 
     public override Task<LimitsReply> SetLimits(SetLimitsRequest request, ServerCallContext context) =>
         limits.SetLimitsAsync(request, context.CancellationToken);
@@ -218,7 +215,7 @@ internal sealed class ControlService(
         web.SetTokenAsync(request);
 
     public override Task<LabelsReply> ShowLabels(ShowLabelsRequest request, ServerCallContext context) =>
-        labels.ShowLabelsAsync(request, context.CancellationToken);
+        labels.ShowLabelsAsync(context.CancellationToken);
 
     public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
         labels.SetLabelsAsync(request, context.CancellationToken);

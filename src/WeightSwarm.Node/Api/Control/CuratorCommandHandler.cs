@@ -12,7 +12,7 @@ internal sealed class CuratorCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
     CuratorService curators, ModelProposalService proposals, NodeStore store)
 {
-    public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>
+    public Task<CuratorsReply> ListCuratorsAsync(CancellationToken cancellation) =>
         BuildCuratorsReplyAsync(default, cancellation);
 
     public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
@@ -31,13 +31,10 @@ internal sealed class CuratorCommandHandler(
 
     public async Task<CuratorsReply> RemoveCuratorAsync(RemoveCuratorRequest request, CancellationToken cancellation)
     {
-        var succession = await curators.RemoveAsync(
+        var removal = await curators.RemoveAsync(
             request.Node, (long)Math.Min(request.SinceMs, 1UL << 53), cancellation);
-        return await BuildCuratorsReplyAsync(succession, cancellation);
+        return await BuildCuratorsReplyAsync(removal, cancellation);
     }
-
-    public Task<ProposalsReply> ListProposalsAsync(ProposalsRequest request, CancellationToken cancellation) =>
-        ListProposalsAsync(cancellation);
 
     public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
     {
@@ -67,19 +64,19 @@ internal sealed class CuratorCommandHandler(
     }
 
     private Task<CuratorsReply> BuildCuratorsReplyAsync(
-        CuratorRemovalResult succession, CancellationToken cancellation) =>
+        CuratorRemovalResult removal, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core =>
         {
             var reply = new CuratorsReply
             {
-                TakenOver = (uint)succession.TakenOver,
-                Dropped = (uint)succession.Dropped,
+                TakenOver = (uint)removal.TakenOver,
+                Dropped = (uint)removal.Dropped,
             };
             reply.Curators.AddRange(CuratorReplyMapper.ListCurators(core, network.IsFounder, clock.Now));
             return reply;
         }, cancellation);
 
-    private Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
+    public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
     {
         var offers = store.Offers.List();
         return inbox.QueryNetworkAsync(

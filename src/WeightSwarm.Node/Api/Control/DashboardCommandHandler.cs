@@ -7,12 +7,12 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>open</c> and <c>dashboard</c>, which give access to the daemon from a browser.</summary>
 internal sealed class DashboardCommandHandler(
-    DaemonOptions options, DashboardAuthenticator pass, DashboardCredentials credentials, DashboardSessions sessions,
+    DaemonOptions options, DashboardAuthenticator auth, DashboardCredentials credentials, DashboardSessions sessions,
     SignInThrottle throttle, ExternalUrlFinder addresses, HttpServerPorts port, SwarmCoreWorkQueue inbox)
 {
     public Task<OpenWebReply> OpenAsync(OpenWebRequest request)
     {
-        var (link, access) = (pass.CreateLink(), Describe(request.User));
+        var (link, access) = (auth.CreateLink(), Describe(request.User));
         return Task.FromResult(new OpenWebReply
         {
             Address = link,

@@ -8,11 +8,11 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
-internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store)
+internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRuleService rules, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
         ListDeclinedAsync(
-            consent.Decline(new ModelDeclineRule
+            rules.Decline(new ModelDeclineRule
             {
                 Licence = request.Licence,
                 LargerThan = (long)Math.Min(request.LargerThan, long.MaxValue),
@@ -22,23 +22,23 @@ internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRule
             }),
             cancellation);
 
-    public Task<DeclinedReply> ListDeclinedAsync(DeclinedRequest request, CancellationToken cancellation) =>
+    public Task<DeclinedReply> ListDeclinedAsync(CancellationToken cancellation) =>
         ListDeclinedAsync(0, cancellation);
 
     public Task<DeclinedReply> AcceptAsync(AcceptRequest request, CancellationToken cancellation)
     {
         var number = (int)Math.Min(request.Number, int.MaxValue);
-        consent.Accept(number);
+        rules.Accept(number);
         return ListDeclinedAsync(number, cancellation);
     }
 
     private Task<DeclinedReply> ListDeclinedAsync(int number, CancellationToken cancellation)
     {
-        var (rules, local) = (consent.Rules, store.Unshared.ListLocalRules());
+        var (published, local) = (rules.Rules, store.Unshared.ListLocalRules());
         return inbox.QueryAsync(core =>
         {
             var reply = new DeclinedReply { Number = (uint)number };
-            reply.Rules.AddRange(rules.Select(stored => MapRule(core, stored)));
+            reply.Rules.AddRange(published.Select(stored => MapRule(core, stored)));
             reply.Rules.AddRange(local.Select(rule => new DeclineInfo
             {
                 Number = (uint)rule.Number,
@@ -62,10 +62,10 @@ internal sealed class DeclineModelsHandler(SwarmCoreWorkQueue inbox, DeclineRule
             SinceMs = (ulong)stored.SinceMs,
             Words = stored.Rule.Describe(),
         };
-        var rules = new ModelDeclineRuleSet([stored.Rule]);
+        var ruleSet = new ModelDeclineRuleSet([stored.Rule]);
         foreach (var view in core is null ? [] : ModelLookup.GetModels(core.Snapshot))
         {
-            if (rules.FindMatchingRule(view.Entry) is null) continue;
+            if (ruleSet.FindMatchingRule(view.Entry) is null) continue;
             info.Models.Add($"{view.Entry.Model}@{view.Entry.Revision}");
             var held = core!.Held.GetValueOrDefault(view.Entry.ModelId) ?? SliceSet.Empty;
             if (!held.IsEmpty) info.Held.Add(MapHolding(view.Entry, held, IsInPlace(view, core.Self)));

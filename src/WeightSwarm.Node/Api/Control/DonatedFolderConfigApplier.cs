@@ -35,7 +35,7 @@ internal sealed partial class DonatedFolderConfigApplier(
     public long? GetCommandOverride(string path)
     {
         var commanded = GetCommandedSize(path);
-        if (GetVariableSize(path) is not { } bytes) return commanded;
+        if (GetEnvironmentSize(path) is not { } bytes) return commanded;
         // A new value of the variable replaces earlier commands, but not later ones.
         var seen = store.ConfiguredDonations.GetVariable(path);
         return seen?.Bytes != bytes || seen.Superseded == commanded ? null : commanded;
@@ -79,16 +79,16 @@ internal sealed partial class DonatedFolderConfigApplier(
 
     private long? GetCommandedSize(string path)
     {
-        var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
-        if (known is null) return made is null ? null : 0;
+        var (known, applied) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
+        if (known is null) return applied is null ? null : 0;
         if (known.Returning) return 0;
-        return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
+        return applied?.Id == known.Id && applied.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
     }
 
     private static SettingValue GetSize(IEnumerable<SettingValue> section) =>
         section.First(value => value.Setting == SettingTable.DonationSize);
 
-    private long? GetVariableSize(string path) => settings.Latest.GetItems(SettingTable.DonationSize.Section)
+    private long? GetEnvironmentSize(string path) => settings.Latest.GetItems(SettingTable.DonationSize.Section)
         .Where(section => GetPath(section) == path).Select(GetSize)
         .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
 
@@ -105,16 +105,16 @@ internal sealed partial class DonatedFolderConfigApplier(
     {
         var path = GetPath(section);
         var bytes = (long)GetSize(section).Values[0];
-        var isVariable = GetSize(section).Place.Source == SettingSource.Environment;
+        var isFromEnvironment = GetSize(section).Place.Source == SettingSource.Environment;
         try
         {
-            if (isVariable && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
+            if (isFromEnvironment && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
                 store.ConfiguredDonations.SaveVariable(
                     path, new EnvironmentDonationSize(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
-                if (isVariable) Record(path, bytes, isVariable);
+                if (isFromEnvironment) SaveAppliedSize(path, bytes, isFromEnvironment);
                 _problems.TryRemove(path, out _);
                 return;
             }
@@ -127,7 +127,7 @@ internal sealed partial class DonatedFolderConfigApplier(
                         "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
-            Record(path, bytes, isVariable);
+            SaveAppliedSize(path, bytes, isFromEnvironment);
             _problems.TryRemove(path, out _);
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
@@ -141,11 +141,11 @@ internal sealed partial class DonatedFolderConfigApplier(
     /// Saves the size that the configuration set for a donated folder, so that a later change by a CLI command can be
     /// detected.
     /// </summary>
-    private void Record(string path, long bytes, bool isVariable)
+    private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
-        if (ledger.Find(path) is { } made)
-            store.ConfiguredDonations.Save(path, new ConfigFileDonation(made.Id, bytes));
-        if (isVariable) store.ConfiguredDonations.SaveVariable(path, new EnvironmentDonationSize(bytes, null));
+        if (ledger.Find(path) is { } applied)
+            store.ConfiguredDonations.Save(path, new ConfigFileDonation(applied.Id, bytes));
+        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new EnvironmentDonationSize(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]

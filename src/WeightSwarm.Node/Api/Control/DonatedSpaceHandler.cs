@@ -57,9 +57,6 @@ internal sealed class DonatedSpaceHandler(
         throw DonatedFolderReplyMapper.ToError(result);
     }
 
-    public Task<DonationsReply> GetDonationsAsync(DonationsRequest request, CancellationToken cancellation) =>
-        GetDonationsAsync(cancellation);
-
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
@@ -124,7 +121,7 @@ internal sealed class DonatedSpaceHandler(
             "reserved or already donated. Free some space there, or choose another disk");
     }
 
-    private async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
+    public async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
     {
         var reply = new DonationsReply();
         reply.Donations.AddRange(ListDonations());

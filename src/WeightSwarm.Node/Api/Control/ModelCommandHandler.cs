@@ -56,7 +56,7 @@ internal sealed class ModelCommandHandler(
         { Include = request.Include, Exclude = request.Exclude, Caller = caller };
     }
 
-    public async Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation)
+    public async Task<ListReply> ListAsync(CancellationToken cancellation)
     {
         var swarm = await inbox.GetSnapshotAsync(cancellation);
         var unlisted = await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation);

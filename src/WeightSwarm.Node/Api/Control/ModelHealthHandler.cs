@@ -46,9 +46,9 @@ internal sealed class ModelHealthHandler(
         var state = await inbox.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
         return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
             CommandExitCode.NotFound, "no-such-model",
-            $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
-                + $"tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has of " +
-                $"it");
+            $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are " +
+            $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
+            "of it");
     }
 
     /// <summary>Checks for network problems that explain poor model health. A check that passes yields null.</summary>
@@ -104,8 +104,8 @@ internal sealed class ModelHealthHandler(
                 info.NextCopy = Map(copy, now);
             info.Needed.AddRange(needed.Map(model.Entry.Facts?.Related));
             if (loss is not null) info.LossWithinAYear = loss.Compute(model);
-            info.LastDrill =
-                lastDrills.TryGetValue(health.Entry.ModelId, out var drill) ? TestRestoreMapper.Map(drill) : null;
+            info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
+                ? RestoreHandler.MapTestRestore(drill) : null;
             reply.Models.Add(info);
         }
         return reply;

@@ -22,7 +22,7 @@ internal sealed class NetworkCommandHandler(
             throw ControlException.Usage("bad-name",
                 $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
-        return await GetEnteredReplyAsync(cancellation);
+        return await ShowNewNetworkAsync(cancellation);
     }
 
     public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
@@ -31,7 +31,7 @@ internal sealed class NetworkCommandHandler(
             request.Invite, request.At, request.LeaveCurrent, request.Offer, cancellation);
         var outcome = await probe.RunAsync(targets, cancellation);
         if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
-        var reply = await GetEnteredReplyAsync(cancellation);
+        var reply = await ShowNewNetworkAsync(cancellation);
         reply.Join = outcome;
         return reply;
     }
@@ -44,8 +44,8 @@ internal sealed class NetworkCommandHandler(
                 MakesRoom = request.HasMakeRoom ? request.MakeRoom : policy.MakesRoom,
             },
             cancellation);
-        var reply = await BuildReplyAsync(cancellation);
-        if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeTrimming(before.Timings.SurplusMs));
+        var reply = await ShowNetworkAsync(cancellation);
+        if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         var exceptions = await inbox.QueryNetworkAsync(
             core => ModelLookup.GetModels(core.Snapshot).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
                 .ToList(),
@@ -84,14 +84,12 @@ internal sealed class NetworkCommandHandler(
                 "can no longer change or withdraw it");
         if (after.GetTarget(policy) < before.GetTarget(policy))
             reply.Notes.Add(
-                DescribeTrimming(after.IsFounderEntry ? policy.Timings.EntrySettleMs : policy.Timings.CuratorSettleMs));
+                DescribeSurplusDeletion(
+                    after.IsFounderEntry ? policy.Timings.EntrySettleMs : policy.Timings.CuratorSettleMs));
         return reply;
     }
 
-    public Task<NetworkReply> ShowNetworkAsync(ShowNetworkRequest request, CancellationToken cancellation) =>
-        BuildReplyAsync(cancellation);
-
-    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation)
+    public async Task<InviteReply> InviteAsync(CancellationToken cancellation)
     {
         var (invite, at, warning) = await invites.CreateAsync(cancellation);
         return new InviteReply
@@ -135,18 +133,18 @@ internal sealed class NetworkCommandHandler(
     private static int CheckCopies(uint copies) => copies <= 64
         ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
-    private static string DescribeTrimming(long settleMs) =>
+    private static string DescribeSurplusDeletion(long settleMs) =>
         $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and keep up to " +
         "two more than the target";
 
-    private async Task<NetworkReply> GetEnteredReplyAsync(CancellationToken cancellation)
+    private async Task<NetworkReply> ShowNewNetworkAsync(CancellationToken cancellation)
     {
-        var reply = await BuildReplyAsync(cancellation);
+        var reply = await ShowNetworkAsync(cancellation);
         reply.HasLocalModels = store.Entries.List().Count > 0;
         return reply;
     }
 
-    private async Task<NetworkReply> BuildReplyAsync(CancellationToken cancellation) => new()
+    public async Task<NetworkReply> ShowNetworkAsync(CancellationToken cancellation) => new()
     {
         Network = await GetInfoAsync(cancellation) ?? throw SwarmCoreWorkQueue.NoNetwork(),
         Notes = { FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)) },

@@ -13,9 +13,6 @@ internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store
 {
     private const int MaxLabelLength = 64;
 
-    public Task<LabelsReply> ShowLabelsAsync(ShowLabelsRequest request, CancellationToken cancellation) =>
-        GetLabelsAsync(cancellation);
-
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
         var current = store.Labels.Get();
@@ -24,10 +21,10 @@ internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store
             request.HasSite ? ReadLabel(request.Site, "site") : current.Site,
             request.HasAsn ? request.Asn : current.Asn,
             request.HasCountry ? ReadCountry(request.Country) : current.Country));
-        return await GetLabelsAsync(cancellation);
+        return await ShowLabelsAsync(cancellation);
     }
 
-    private Task<LabelsReply> GetLabelsAsync(CancellationToken cancellation)
+    public Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
     {
         var labels = store.Labels.Get();
         return inbox.QueryAsync(core => BuildReply(core, labels), cancellation);

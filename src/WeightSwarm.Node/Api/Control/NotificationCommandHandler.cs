@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>notify</c>, which manages the recipients of notifications.</summary>
 internal sealed class NotificationCommandHandler(
-    NodeStore store, NotificationReceivers receivers, NotificationSender messenger,
+    NodeStore store, NotificationReceivers receivers, NotificationSender sender,
     NotificationFailureTracker deliveries)
 {
     private const int MaxReceivers = 32;
@@ -30,7 +30,7 @@ internal sealed class NotificationCommandHandler(
             throw new ControlException(
                 CommandExitCode.Refused, "not-permitted",
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
-        if (messenger.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
+        if (sender.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
         var existing = store.Notices.ListReceivers().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
         if (existing[false].Count() >= MaxReceivers)
             throw new ControlException(
@@ -62,7 +62,7 @@ internal sealed class NotificationCommandHandler(
             var notice = receiver.IsHeartbeat
                 ? Notification.CreateHeartbeat(Environment.MachineName)
                 : Notification.CreateTest(Environment.MachineName);
-            var delivery = await messenger.SendAsync(receiver, notice, cancellation);
+            var delivery = await sender.SendAsync(receiver, notice, cancellation);
             // Clear the backoff, so that pending notifications go out at the next check.
             if (delivery.IsDelivered) deliveries.Forget(receiver.Address);
             var info = MapReceiver(receiver);

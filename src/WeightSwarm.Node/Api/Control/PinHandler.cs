@@ -74,15 +74,15 @@ internal sealed class PinHandler(
         var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
         if (store.Drain.Get() is not null)
-            throw Refuse("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");
+            throw CreateError("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
-            throw Refuse(
+            throw CreateError(
                 "declined", entry, "this node is set not to store it. " +
                 "`weightswarm declined` shows the rule and how to remove it");
         var missing = GetMissingBytes(core, entry);
         if (missing == 0) return entry;
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw Refuse("in-place", entry, "it is served from your own folder, which lacks some parts and is " +
+            throw CreateError("in-place", entry, "it is served from your own folder, which lacks some parts and is " +
                 $"never written to. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
                 "copy, and add that instead");
         freeBytes += core.GetCacheRoom(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
@@ -106,13 +106,13 @@ internal sealed class PinHandler(
 
     private string FormatDonateCommand(long moreBytes)
     {
-        var roomiest = ledger.GetStatus().Where(status => status.AcceptsSlices).MaxBy(status => status.VolumeFreeBytes);
+        var emptiest = ledger.GetStatus().Where(status => status.AcceptsSlices).MaxBy(status => status.VolumeFreeBytes);
         // The extra hundredth covers file system overhead.
-        var megabytes = ((roomiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100) / Megabyte + 2;
-        var path = roomiest is null ? "" : $" {ShellQuoting.Quote(roomiest.Donation.Path)}";
+        var megabytes = ((emptiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100) / Megabyte + 2;
+        var path = emptiest is null ? "" : $" {ShellQuoting.Quote(emptiest.Donation.Path)}";
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
-    private static ControlException Refuse(string code, Entry entry, string reason) =>
+    private static ControlException CreateError(string code, Entry entry, string reason) =>
         new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class PlanCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
 {
-    public async Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation)
+    public async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
         var (plan, reach, releases) = await inbox.QueryNetworkAsync(
             core => (core.Plan, HolderReachability.FromCore(core), core.Releases), cancellation);

@@ -1,4 +1,3 @@
-using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -24,23 +23,21 @@ public static class RestoreFromDisksHandler
             throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
-        var result = new RestoreResult { Model = ModelReplyMapper.Map(null, restorer.Entry), Folder = request.Folder };
+        var model = ModelReplyMapper.Map(null, restorer.Entry);
         using var rights = FileUserImpersonation.Become(user);
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
-            result.Proof = proof is null ? null : CommitProofMapper.Map(proof);
-            result.Verdicts.AddRange(verdicts.Select(Describe));
+            var result = RestoreHandler.MapVerdicts(request.Folder, verdicts, proof);
+            result.Model = model;
             return (result, []);
         }
         try
         {
             var (outcome, missing) = await restorer.RestoreAsync(request.Folder, globs, cancellation);
-            if (outcome is null) return (result, missing);
-            (result.Files, result.Bytes) = ((uint)outcome.Files, (ulong)outcome.Bytes);
-            result.FilesKept = (uint)outcome.Kept;
-            result.Made.AddRange(outcome.Created);
-            result.Proof = outcome.Proof is null ? null : CommitProofMapper.Map(outcome.Proof);
+            if (outcome is null) return (new RestoreResult { Model = model, Folder = request.Folder }, missing);
+            var result = RestoreHandler.MapOutcome(request.Folder, outcome);
+            result.Model = model;
             return (result, []);
         }
         catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
@@ -55,12 +52,4 @@ public static class RestoreFromDisksHandler
         ? new FileGlob(pattern)
         : throw ControlException.Usage(
             "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
-
-    private static RestoredFile Describe(FileVerificationResult verdict) => new()
-    {
-        Path = verdict.File.Path,
-        Bytes = (ulong)verdict.File.Bytes,
-        State = RestoreHandler.FormatOutcome(verdict.Outcome),
-        Detail = verdict.Detail,
-    };
 }

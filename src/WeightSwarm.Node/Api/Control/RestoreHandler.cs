@@ -139,19 +139,16 @@ internal sealed class RestoreHandler(
         RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation) =>
         MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation));
 
-    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome)
+    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome) => new()
     {
-        return new RestoreResult
-        {
-            Folder = folder,
-            Files = (uint)outcome.Files,
-            Bytes = (ulong)outcome.Bytes,
-            BytesFetched = (ulong)outcome.FetchedBytes,
-            FilesKept = (uint)outcome.Kept,
-            Made = { outcome.Created },
-            Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
-        };
-    }
+        Folder = folder,
+        Files = (uint)outcome.Files,
+        Bytes = (ulong)outcome.Bytes,
+        BytesFetched = (ulong)outcome.FetchedBytes,
+        FilesKept = (uint)outcome.Kept,
+        Made = { outcome.Created },
+        Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
+    };
 
     private async Task<RestoreResult> VerifyAsync(
         RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
@@ -188,11 +185,20 @@ internal sealed class RestoreHandler(
         {
             Files = (uint)entry.Files,
             Bytes = (ulong)record.Bytes,
-            Drill = TestRestoreMapper.Map(record),
+            Drill = MapTestRestore(record),
         };
     }
 
-    internal static string FormatOutcome(FileVerificationStatus outcome) => outcome switch
+    internal static DrillInfo MapTestRestore(TestRestoreRecord record) => new()
+    {
+        AtMs = (ulong)record.AtMs,
+        Milliseconds = (ulong)record.TookMs,
+        Bytes = (ulong)record.Bytes,
+        Ok = record.Ok,
+        Outcome = record.Outcome,
+    };
+
+    private static string FormatOutcome(FileVerificationStatus outcome) => outcome switch
     {
         FileVerificationStatus.Intact => "intact",
         FileVerificationStatus.Corrupt => "corrupt",

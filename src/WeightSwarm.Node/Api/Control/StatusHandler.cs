@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
@@ -19,7 +20,7 @@ internal sealed class StatusHandler(
     DonatedSpaceHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IStoredModelSource held,
     ScrubProgressTracker scrub, TransferStatusMapper transfers, NodeStore store, ReplicaTable table)
 {
-    public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
+    public async Task<StatusReply> StatusAsync(CancellationToken cancellation)
     {
         var reply = daemon.Describe();
         reply.Limits = await limits.GetLimitsInForceAsync(cancellation);
@@ -37,7 +38,7 @@ internal sealed class StatusHandler(
         if (swarm?.View is { } view)
         {
             AddCounts(reply, view, swarm.Held);
-            LastReplicaStatusReporter.AddTo(reply, view, swarm.Held, clock.Now);
+            AddLastReplicaCounts(reply, view, swarm.Held, clock.Now);
         }
         if (reply.Reach is not null && await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach)
         {
@@ -47,7 +48,7 @@ internal sealed class StatusHandler(
         return reply;
     }
 
-    public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
+    public Task<PeersReply> PeersAsync(CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
     /// <summary>Fills in the status fields that must be read on the event loop, and returns a snapshot.</summary>
@@ -75,6 +76,21 @@ internal sealed class StatusHandler(
             reply.ModelsHeld++;
             reply.SlicesHeld += (uint)slices.Count;
             reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);
+        }
+    }
+
+    /// <summary>Counts models for which this node has the last replica of a slice, or one of the last two.</summary>
+    private static void AddLastReplicaCounts(
+        StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)
+    {
+        var counter = new SliceReplicaCounter(view, now);
+        foreach (var model in view.Watched)
+        {
+            if (!held.TryGetValue(model.Entry.ModelId, out var slices) || slices.IsEmpty) continue;
+            var minReplicas = UniformSliceRange.Split(model, view).Where(run => run.Overlaps(slices))
+                .Min(run => (int?)counter.Count(model, run.First).Durable);
+            if (minReplicas <= 1) reply.ModelsOnlyHere++;
+            if (minReplicas <= 2) reply.ModelsLastCopies++;
         }
     }
 

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class StopSharingHandler(
-    SwarmCoreWorkQueue inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
+    SwarmCoreWorkQueue inbox, DeclineRuleService rules, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
     DonationLedger ledger, PinHandler pins)
 {
     /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
@@ -47,7 +47,7 @@ internal sealed class StopSharingHandler(
     /// if there is none.
     /// </summary>
     public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
-        ?? consent.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
+        ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
 
     private static ModelDeclineRule CreateRule(Entry entry) => new() { Name = entry.Model, Reason = Reason };
 
@@ -58,7 +58,7 @@ internal sealed class StopSharingHandler(
     private int AddRule(Entry entry, ModelCatalogueStatus listing)
     {
         if (listing.State != ModelCatalogueState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
-            || consent.TryDecline(CreateRule(entry)) is not { } rule)
+            || rules.TryDecline(CreateRule(entry)) is not { } rule)
             return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);
         return rule;

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// <see cref="DashboardWriteAuthorizer"/> has authorised each request.
 /// </summary>
 internal sealed class DashboardActions(
-    PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner trial,
+    PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner testRestore,
     AddModelActions adding, AddModelPage addPage, DonationActions donations, DonatePage donatePage,
     BandwidthLimitActions limits, LimitsPage limitsPage, ModelActions models, SingleCopyAcknowledgement singleCopy)
     : IHttpRouteProvider
@@ -35,9 +35,9 @@ internal sealed class DashboardActions(
         MapChange(app, "create", (form, stop) =>
             network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"] }, stop));
         MapChange(app, "single-copy", (_, stop) => singleCopy.AcknowledgeAsync(stop));
-        MapChange(app, "try-restore", (_, _) => trial.StartAsync());
+        MapChange(app, "try-restore", (_, _) => testRestore.StartAsync());
         MapAction(app, "invite", async (_, stop) =>
-            DashboardActionResult.Show(RenderInvitePage(await network.InviteAsync(new InviteRequest(), stop))));
+            DashboardActionResult.Show(RenderInvitePage(await network.InviteAsync(stop))));
 
         MapAction(app, "look-up", adding.LookUpAsync, (form, _) => addPage.ReadAsync(owner, form));
         MapAction(app, "add", adding.AddAsync, (form, _) => addPage.ReadAsync(owner, form));

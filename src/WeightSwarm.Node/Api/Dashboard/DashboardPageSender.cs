@@ -48,13 +48,17 @@ internal static class DashboardPageSender
 
     public static Task SendAsync(HttpContext context, int status, DashboardPage page)
     {
+        page = page with { CanSignOut = DashboardSessions.IsSignedIn(context) };
+        return SendHtmlAsync(context, status, PrefixLinks(context.Request.PathBase, page.Render().ToString()));
+    }
+
+    public static Task SendHtmlAsync(HttpContext context, int status, string html)
+    {
         SetSecurityHeaders(context.Response);
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.ContentType = "text/html; charset=utf-8";
-        page = page with { CanSignOut = DashboardSessions.IsSignedIn(context) };
-        return context.Response.WriteAsync(
-            PrefixLinks(context.Request.PathBase, page.Render().ToString()), context.RequestAborted);
+        return context.Response.WriteAsync(html, context.RequestAborted);
     }
 
     // Keep links under the path that the owner's cookie is scoped to. Untrusted text cannot match, because its quotes

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator pass) : IHttpRouteProvider
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator auth) : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024;
 
@@ -30,7 +30,7 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator pass) : IH
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
         : !IsOwnForm(request) ? new ControlException(CommandExitCode.Refused, "not-this-page",
             "changes can be made only with the buttons on this dashboard")
-        : !pass.IsOwner(request) ? new ControlException(CommandExitCode.Refused, "not-let-in",
+        : !auth.IsOwner(request) ? new ControlException(CommandExitCode.Refused, "not-let-in",
             "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
         : null;
 }

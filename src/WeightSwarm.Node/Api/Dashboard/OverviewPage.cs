@@ -12,17 +12,17 @@ namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
-    StatusHandler status, ModelHealthHandler health, TrafficMeter traffic, TestRestoreRunner trial,
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator pass, Clock clock)
+    StatusHandler status, ModelHealthHandler health, TrafficMeter traffic, TestRestoreRunner testRestore,
+    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/", context => DashboardPageSender.SendAsync(
         context, async cancellation =>
-            Render(await ReadAsync(cancellation), new DashboardActionControls(pass.IsOwner(context.Request)))));
+            Render(await ReadAsync(cancellation), new DashboardActionControls(auth.IsOwner(context.Request)))));
 
     private async Task<OverviewPageData> ReadAsync(CancellationToken cancellation)
     {
-        var node = await status.StatusAsync(new StatusRequest(), cancellation);
+        var node = await status.StatusAsync(cancellation);
         // A node that has just joined has no charter yet, and therefore no models.
         var models = node.Network?.CharterKnown != true ? new HealthReply()
             : await health.ReadAsync(new HealthRequest(), cancellation);
@@ -30,11 +30,11 @@ internal sealed class OverviewPage(
         {
             Given = await traffic.GetTotalUploadAsync(cancellation),
             Jobs = estimator.Estimate((await downloads.ListAsync()).Jobs),
-            IsTestRestoreRunning = trial.IsRunning,
+            IsTestRestoreRunning = testRestore.IsRunning,
         };
     }
 
-    internal static DashboardPage Render(OverviewPageData data, DashboardActionControls change)
+    internal static DashboardPage Render(OverviewPageData data, DashboardActionControls controls)
     {
         var (node, models, now) = (data.Node, data.Models, data.Now);
         var held = ModelRow.ListHeld(models, node);
@@ -43,24 +43,24 @@ internal sealed class OverviewPage(
             .Select(timed => (timed.Job.Model, timed.Job.Revision));
         var fetches = node.Fetches.Where(fetch => !jobs.Contains((fetch.Name, fetch.Revision))).ToList();
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
-            {(node.Network is null ? Html.None : QuickControlsSection.Render(node, change))}
-            {OverviewHeadlineSection.Render(node, held, change, now)}
-            {(node.Network is null ? GettingStartedSection.Render(node.Donations, change) : Html.Of($"""
+            {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}
+            {OverviewHeadlineSection.Render(node, held, controls, now)}
+            {(node.Network is null ? GettingStartedSection.Render(node.Donations, controls) : Html.Of($"""
                 <div class="cards" id="controls">
-                {DonatedSpaceSection.Render(node.Donations, change)}
+                {DonatedSpaceSection.Render(node.Donations, controls)}
                 <section class="card adding" aria-labelledby="add"><h2 id="add">Add a model</h2>
-                {AddModelForm.Render(change, FormValues.None)}
-                {DownloadJobsSection.RenderUnfinished(data.Jobs, change)}</section>
-                {TransferActivitySection.Render(node, fetches, change, now)}
+                {AddModelForm.Render(controls, FormValues.None)}
+                {DownloadJobsSection.RenderUnfinished(data.Jobs, controls)}</section>
+                {TransferActivitySection.Render(node, fetches, controls, now)}
                 </div>
-                {StoredModelsSection.Render(held, change, now)}
+                {StoredModelsSection.Render(held, controls, now)}
                 <div class="cards" id="reports">
                 {ContributionSection.Render(node, data.Given, now)}
-                {NetworkStatusSection.Render(node, change)}
-                {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, change, now)}
+                {NetworkStatusSection.Render(node, controls)}
+                {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
                 </div>
-                """))}{UncataloguedModelsSection.Render(node.Unlisted, change, now)}
+                """))}{UncataloguedModelsSection.Render(node.Unlisted, controls, now)}
             """))
-        { IsOwner = change.IsOwner };
+        { IsOwner = controls.IsOwner };
     }
 }

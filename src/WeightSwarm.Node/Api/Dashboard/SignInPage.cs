@@ -39,14 +39,8 @@ internal static class SignInPage
             """));
     }
 
-    private static Task SendAsync(HttpContext context, int status, string title, Html main)
-    {
-        DashboardPageSender.SetSecurityHeaders(context.Response);
-        context.Response.StatusCode = status;
-        context.Response.Headers.CacheControl = "no-store";
-        context.Response.ContentType = "text/html; charset=utf-8";
-        return context.Response.WriteAsync(Render(title, main).ToString(), context.RequestAborted);
-    }
+    private static Task SendAsync(HttpContext context, int status, string title, Html main) =>
+        DashboardPageSender.SendHtmlAsync(context, status, Render(title, main).ToString());
 
     private static Html Render(string title, Html main) => Html.Of($"""
         <!doctype html>

@@ -42,7 +42,7 @@ internal static class FileAccessCheck
     /// </summary>
     public static string SuggestFix(string folder, string path)
     {
-        if (FindClosedParent(folder) is { } parent) return SuggestEntering(parent);
+        if (FindDeniedParent(folder) is { } parent) return SuggestEntering(parent);
         if (Container.IsCurrent && HasOwnerPermissions(path)) return Container.SuggestChown(folder, isRecursive: true);
         // Files with other hard links may be exports, which are read-only on purpose.
         var (quoted, sudo) = (ShellQuoting.Quote(folder), Container.Sudo);
@@ -62,7 +62,7 @@ internal static class FileAccessCheck
     /// Returns advice, with the command in backticks, that lets this process read some of the owner's own files. It
     /// changes no owner and touches no other file.
     /// </summary>
-    public static string SuggestReadAccess(IReadOnlyList<string> files) => FindClosedParent(files[0]) is { } parent
+    public static string SuggestReadAccess(IReadOnlyList<string> files) => FindDeniedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
         : Container.IsCurrent ? $"on the host, make them readable for user {FileOwner.CurrentUserId}"
         : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
@@ -75,13 +75,8 @@ internal static class FileAccessCheck
     private static bool IsDenied(string path, int mode) =>
         Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());
 
-    private static string? FindClosedParent(string folder)
-    {
-        string? closed = null;
-        for (var at = Path.GetDirectoryName(folder); at is not null; at = Path.GetDirectoryName(at))
-            if (IsDenied(at, Search)) closed = at;
-        return closed;
-    }
+    private static string? FindDeniedParent(string folder) =>
+        RealPaths.ListParents(folder).LastOrDefault(parent => IsDenied(parent, Search));
 
     /// <summary>
     /// Whether <c>chown</c> alone grants access: another user owns the path, and may read and write it.

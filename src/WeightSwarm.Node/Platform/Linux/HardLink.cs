@@ -64,7 +64,7 @@ public static class HardLink
     {
         try
         {
-            if (FileMetadata.Read(file) is not { Kind: FileKind.File } facts || facts.Bytes != bytes) return false;
+            if (FileMetadata.Read(file) is not { Kind: FileKind.File } stat || stat.Bytes != bytes) return false;
             Directory.CreateDirectory(Path.GetDirectoryName(linkPath)!);
             if (Create(file, linkPath, out _) != HardLinkResult.Created) return false;
             if (FileMetadata.Read(file) is { Links: > 1 } first && FileMetadata.Read(linkPath) is { Links: > 1 } second

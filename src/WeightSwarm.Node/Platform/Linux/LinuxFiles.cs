@@ -129,6 +129,10 @@ internal static class LinuxFiles
 
     public static string Describe(int error) => Marshal.GetPInvokeErrorMessage(error);
 
+    /// <summary>Creates an exception for the last failed system call, which was made on the given path.</summary>
+    public static IOException CreateLastError(string path) =>
+        new($"'{path}': {Describe(Marshal.GetLastPInvokeError())}");
+
     private static FileChangeStamp ToStamp(in StatxResult s) => new(
         (long)s.Size, ToNanoseconds(s.ModifiedSeconds, s.ModifiedNanoseconds),
         ToNanoseconds(s.ChangedSeconds, s.ChangedNanoseconds), s.Inode, ((ulong)s.DeviceMajor << 32) | s.DeviceMinor,

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -29,7 +28,7 @@ public static class OwnedFolderCreator
     {
         using var parent = RealPaths.Open(Path.GetDirectoryName(realPath)!);
         var entry = $"{LinuxFiles.GetProcPath(parent)}/{Path.GetFileName(realPath)}";
-        if (Libc.MakeFolder(entry, Mode) != 0) throw CreateException(realPath);
+        if (Libc.MakeFolder(entry, Mode) != 0) throw LinuxFiles.CreateLastError(realPath);
         if (owner is null) return;
         using var folder = RealPaths.Open(realPath);
         // The parent's owner may have renamed somebody else's folder to this name in the meantime.
@@ -41,7 +40,7 @@ public static class OwnedFolderCreator
             File.SetUnixFileMode(LinuxFiles.GetProcPath(folder), (UnixFileMode)Mode);
             return;
         }
-        var error = CreateException(realPath);
+        var error = LinuxFiles.CreateLastError(realPath);
         // A leftover folder would make the next attempt fail as belonging to another user.
         Directory.Delete(entry);
         throw error;
@@ -49,7 +48,4 @@ public static class OwnedFolderCreator
 
     private static bool TryChangeOwner(SafeFileHandle folder, UnixUser owner) =>
         Libc.ChangeOwner((int)folder.DangerousGetHandle(), "", owner.Id, owner.Groups[0], EmptyPath) == 0;
-
-    private static IOException CreateException(string path) =>
-        new($"'{path}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
 }

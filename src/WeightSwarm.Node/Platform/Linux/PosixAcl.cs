@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
@@ -27,7 +26,8 @@ public static class PosixAcl
         var opened = LinuxFiles.GetProcPath(file);
         var entries = ReadEntries(opened) is { Count: > 0 } present ? present : FromMode(File.GetUnixFileMode(opened));
         var bytes = Encode(Extend(entries, user, rights));
-        if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0) throw CreateException(realPath);
+        if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0)
+            throw LinuxFiles.CreateLastError(realPath);
     }
 
     /// <summary>Returns a file's ACL entries; empty if it has only ordinary permission bits.</summary>
@@ -77,7 +77,4 @@ public static class PosixAcl
         }
         return bytes;
     }
-
-    private static IOException CreateException(string path) =>
-        new($"'{path}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
 }

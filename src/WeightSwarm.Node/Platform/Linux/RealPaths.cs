@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -21,8 +20,7 @@ public static class RealPaths
     internal static SafeFileHandle Open(string realPath)
     {
         var descriptor = Libc.Open(realPath, LinuxOpenFlags.PathOnly | LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0)
-            throw new IOException($"'{realPath}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
+        if (descriptor < 0) throw LinuxFiles.CreateLastError(realPath);
         var file = new SafeFileHandle(descriptor, ownsHandle: true);
         if (new FileInfo(LinuxFiles.GetProcPath(file)).LinkTarget == realPath) return file;
         file.Dispose();

@@ -31,10 +31,10 @@ internal static class SparseFiles
     /// <summary>The offset of a file's first hole, or null. Compression alone does not count.</summary>
     public static long? FindHole(string path)
     {
-        if (FileMetadata.Read(path) is not { Kind: FileKind.File } facts || facts.AllocatedBytes >= facts.Bytes)
+        if (FileMetadata.Read(path) is not { Kind: FileKind.File } stat || stat.AllocatedBytes >= stat.Bytes)
             return null;
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes ? hole : null;
+        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < stat.Bytes ? hole : null;
     }
 
     /// <summary>Tests for sparse file support using a temporary file.</summary>
@@ -50,7 +50,7 @@ internal static class SparseFiles
             RandomAccess.Write(file, [1], ProbeBytes - 1);
             // Some file systems count a file's blocks only once it is flushed.
             RandomAccess.FlushToDisk(file);
-            return FileMetadata.Read(path) is { } facts && facts.AllocatedBytes < ProbeBytes / 2;
+            return FileMetadata.Read(path) is { } stat && stat.AllocatedBytes < ProbeBytes / 2;
         }
         finally
         {

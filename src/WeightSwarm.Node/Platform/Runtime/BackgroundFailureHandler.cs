@@ -3,15 +3,11 @@ using Microsoft.Extensions.Hosting;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>Records the first background loop failure, stops the host, and determines the daemon's exit code.</summary>
-internal sealed partial class BackgroundFailureHandler
+internal sealed partial class BackgroundFailureHandler(
+    IHostApplicationLifetime lifetime, ILogger<BackgroundFailureHandler> log)
 {
     private readonly Lock _lock = new();
-    private readonly IHostApplicationLifetime _lifetime;
-    private readonly ILogger<BackgroundFailureHandler> _logger;
     private string? _reason;
-
-    public BackgroundFailureHandler(IHostApplicationLifetime lifetime, ILogger<BackgroundFailureHandler> logger) =>
-        (_lifetime, _logger) = (lifetime, logger);
 
     /// <summary>A description of the first failure, or null if there was none.</summary>
     public string? Reason
@@ -27,7 +23,7 @@ internal sealed partial class BackgroundFailureHandler
     {
         lock (_lock) _reason ??= $"{loop} failed: {error.Message}";
         LogStopping(error, loop, error.Message);
-        _lifetime.StopApplication();
+        lifetime.StopApplication();
     }
 
     [LoggerMessage(1, LogLevel.Critical, "{Loop} failed, and the daemon stops: {Message}")]

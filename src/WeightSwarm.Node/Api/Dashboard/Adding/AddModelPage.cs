@@ -7,15 +7,15 @@ namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
 /// <summary>Serves /add: the form that adds a model, and the downloads that it started.</summary>
 internal sealed class AddModelPage(
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator pass) : IHttpRouteProvider
+    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator auth) : IHttpRouteProvider
 {
     public const string Path = "/add";
 
     public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
         context, async _ =>
-            await ReadAsync(new DashboardActionControls(pass.IsOwner(context.Request)), FormValues.None)));
+            await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
 
-    public async Task<DashboardPage> ReadAsync(DashboardActionControls change, FormValues typed)
+    public async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
         var jobs = estimator.Estimate((await downloads.ListAsync()).Jobs);
         return new DashboardPage("Add a model", Html.Of($"""
@@ -24,11 +24,11 @@ internal sealed class AddModelPage(
             <section class="card" aria-labelledby="add">
             <h2 id="add">From Hugging Face</h2>
             <p>You see its size and licence before anything is downloaded.</p>
-            {AddModelForm.Render(change, typed)}
+            {AddModelForm.Render(controls, form)}
             </section>
-            {DownloadJobsSection.RenderAll(jobs, change)}
+            {DownloadJobsSection.RenderAll(jobs, controls)}
             </div>
             """))
-        { IsOwner = change.IsOwner, RefreshSeconds = 2 };
+        { IsOwner = controls.IsOwner, RefreshSeconds = 2 };
     }
 }

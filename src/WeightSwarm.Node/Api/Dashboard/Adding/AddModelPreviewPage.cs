@@ -14,7 +14,7 @@ internal static class AddModelPreviewPage
     public static string GetTerms(PreviewReply preview) =>
         $"{preview.Models[0].Name}@{preview.Models[0].Revision} {preview.Models[0].Licence} {preview.PrivateNetwork}";
 
-    public static DashboardPage Render(PreviewReply preview, FormValues typed)
+    public static DashboardPage Render(PreviewReply preview, FormValues form)
     {
         var model = preview.Models[0];
         return new DashboardPage($"Add {model.Name}", Html.Of($"""
@@ -37,7 +37,7 @@ internal static class AddModelPreviewPage
                 ? "The catalogue has this model already. It is downloaded only if the network lacks some of it."
                 : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
             {DashboardActionControls.Owner.Form("add", "Add this model", "", Html.Of($"""
-                {AddModelForm.RenderHidden(typed)}{DashboardActionControls.Hidden("terms", GetTerms(preview))}
+                {AddModelForm.RenderHidden(form)}{DashboardActionControls.Hidden("terms", GetTerms(preview))}
                 """))}
             <p><a href="/add">Do not add it</a></p>
             </section>

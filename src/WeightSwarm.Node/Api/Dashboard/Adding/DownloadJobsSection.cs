@@ -10,34 +10,34 @@ internal static class DownloadJobsSection
     private const int MaxListed = 50, MaxOnOverview = 3;
 
     /// <summary>Renders the unfinished jobs, then the failed and the completed ones, newest first.</summary>
-    public static Html RenderAll(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls change) =>
+    public static Html RenderAll(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>
         jobs.Count == 0 ? Html.None : Html.Of($"""
             <section class="card" aria-labelledby="jobs">
             <h2 id="jobs">Downloads</h2>
-            {RenderList(jobs, MaxListed, change, ShellCommandMarkup.Inline("`weightswarm jobs`"))}
+            {RenderList(jobs, MaxListed, controls, ShellCommandMarkup.Inline("`weightswarm jobs`"))}
             </section>
             """);
 
-    public static Html RenderUnfinished(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls change) =>
+    public static Html RenderUnfinished(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>
         RenderList(
-            [.. jobs.Where(timed => timed.Job.EndedMs == 0)], MaxOnOverview, change,
+            [.. jobs.Where(timed => timed.Job.EndedMs == 0)], MaxOnOverview, controls,
             Html.Of($"<a href=\"/add\">all downloads</a>"));
 
     private static Html RenderList(
-        IReadOnlyList<JobWithTransferRate> jobs, int max, DashboardActionControls change, Html all)
+        IReadOnlyList<JobWithTransferRate> jobs, int max, DashboardActionControls controls, Html all)
     {
         var shown = jobs.OrderBy(timed => timed.Job.EndedMs > 0).ThenBy(timed => timed.Job.State == "done")
             .ThenByDescending(timed => timed.Job.EndedMs).Take(max);
         return jobs.Count == 0 ? Html.None : Html.Of($"""
-            <ul class="jobs">{Html.Each(shown, timed => Render(timed, change))}</ul>
+            <ul class="jobs">{Html.Each(shown, timed => Render(timed, controls))}</ul>
             {(jobs.Count <= max ? Html.None : Html.Of($"<p class=\"small\">And {jobs.Count - max} more: {all}</p>"))}
             """);
     }
 
-    private static Html Render(JobWithTransferRate timed, DashboardActionControls change)
+    private static Html Render(JobWithTransferRate timed, DashboardActionControls controls)
     {
         var job = timed.Job;
-        Html RenderButton(string label) => change.Form(
+        Html RenderButton(string label) => controls.Form(
             "cancel", label, $"weightswarm jobs cancel {job.Number}", Html.Of($"""
             {DashboardActionControls.Hidden("job", $"{job.Number}")}{DashboardActionControls.Hidden("model", job.Model)}
             """));

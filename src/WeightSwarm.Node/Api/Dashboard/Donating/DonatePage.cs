@@ -5,25 +5,25 @@ using WeightSwarm.Node.Api.Http;
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>Serves /donate, the form on which the owner chooses a folder and how much space to donate.</summary>
-internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator pass) : IHttpRouteProvider
+internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator auth) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/donate", context => DashboardPageSender.SendAsync(
         context, async _ =>
-            await ReadAsync(new DashboardActionControls(pass.IsOwner(context.Request)), FormValues.None)));
+            await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
 
-    public async Task<DashboardPage> ReadAsync(DashboardActionControls change, FormValues typed)
+    public async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
-        var permitted = change.IsOwner ? await folders.ListAsync() : [];
-        var chosen = permitted.Count == 1 ? permitted[0].Path : typed.GetExact("path");
+        var permitted = controls.IsOwner ? await folders.ListAsync() : [];
+        var chosen = permitted.Count == 1 ? permitted[0].Path : form.GetExact("path");
         return new DashboardPage("Donate space", Html.Of($"""
             <h1 class="title">Donate space</h1>
             <div class="stack">
             <section class="card" aria-label="Folder and size">
             <p>The network fills donated space with copies. You can take it back at any time.</p>
-            {change.Form("donate", "Donate", "weightswarm donate 500GB", Html.Of($"""
+            {controls.Form("donate", "Donate", "weightswarm donate 500GB", Html.Of($"""
                 <fieldset><legend>Folder</legend>
                 {Html.Each(permitted, folder => RenderChoice(folder, folder.Path == chosen))}</fieldset>
-                {DashboardActionControls.Field("size", "Total size in this folder", typed["size"], "500 GB")}
+                {DashboardActionControls.Field("size", "Total size in this folder", form["size"], "500 GB")}
                 """))}
             <p class="small">Only disks that the node may write to are listed. To use another folder, run
             {ShellCommandMarkup.Inline("`weightswarm donate SIZE FOLDER`")} on the node. In a container, mount it as a
@@ -32,7 +32,7 @@ internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthent
             </div>
             """))
         // Polling would keep idle disks from spinning down.
-        { IsOwner = change.IsOwner, RefreshSeconds = 0 };
+        { IsOwner = controls.IsOwner, RefreshSeconds = 0 };
     }
 
     private static Html RenderChoice(DonatableFolder folder, bool isChosen) => Html.Of($"""

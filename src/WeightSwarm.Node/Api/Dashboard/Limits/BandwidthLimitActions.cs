@@ -17,7 +17,7 @@ internal sealed class BandwidthLimitActions(BandwidthLimitHandler limits)
     /// </summary>
     public async Task<DashboardActionResult> SetAsync(FormValues form, CancellationToken cancellation)
     {
-        var shown = LimitsPage.FormatDefaults(await limits.ShowLimitsAsync(new ShowLimitsRequest(), cancellation));
+        var shown = LimitsPage.FormatDefaults(await limits.ShowLimitsAsync(cancellation));
         var request = new SetLimitsRequest();
         if (IsEdited("up", shown.Up)) request.Up = Parse(SettingValueType.Rate, form["up"]);
         if (IsEdited("down", shown.Down)) request.Down = Parse(SettingValueType.Rate, form["down"]);

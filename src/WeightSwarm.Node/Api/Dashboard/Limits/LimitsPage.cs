@@ -10,14 +10,14 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Limits;
 
 /// <summary>Serves /limits: the rate limits, their schedule and the monthly cap.</summary>
-internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenticator pass, Clock clock)
+internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {
     public const string Path = "/limits", Unlimited = "unlimited";
 
     public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
         context, async cancellation => await ReadAsync(
-            new DashboardActionControls(pass.IsOwner(context.Request)), FormValues.None, cancellation)));
+            new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None, cancellation)));
 
     /// <summary>
     /// Formats the initial values of the limits form: the upload and download rates that apply when no scheduled rule
@@ -33,11 +33,11 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
     }
 
     public async Task<DashboardPage> ReadAsync(
-        DashboardActionControls change, FormValues typed, CancellationToken cancellation)
+        DashboardActionControls controls, FormValues form, CancellationToken cancellation)
     {
-        var current = await limits.ShowLimitsAsync(new ShowLimitsRequest(), cancellation);
+        var current = await limits.ShowLimitsAsync(cancellation);
         var (up, down, monthly) = FormatDefaults(current);
-        var (always, scheduled) = typed.Has("when") ? (FormValues.None, typed) : (typed, FormValues.None);
+        var (always, scheduled) = form.Has("when") ? (FormValues.None, form) : (form, FormValues.None);
         Html RenderField(string name, string label, string value) =>
             DashboardActionControls.OptionalField(name, label, always.Has(name) ? always[name] : value, Unlimited);
         return new DashboardPage("Limits", Html.Of($"""
@@ -47,36 +47,36 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
             <h2 id="always">Bandwidth</h2>
             <p class="in-force">{TransferActivitySection.DescribeLimits(current.InForce, clock.Time.GetLocalNow())}
             This month: {TrafficFormatter.FormatMonth(current.InForce.Monthly)}.</p>
-            {change.Form("limits", "Save", "weightswarm limits set --up 5MB --monthly 1TB", Html.Of($"""
+            {controls.Form("limits", "Save", "weightswarm limits set --up 5MB --monthly 1TB", Html.Of($"""
                 <div class="fields">{RenderField("up", "Upload, such as 5 MB/s", up)}
                 {RenderField("down", "Download, such as 20 MB/s", down)}
                 {RenderField("monthly", "Traffic per month, such as 1 TB", monthly)}</div>
                 """))}
             </section>
-            {RenderSchedule(current, change, scheduled)}
+            {RenderSchedule(current, controls, scheduled)}
             </div>
             """))
-        { IsOwner = change.IsOwner };
+        { IsOwner = controls.IsOwner };
     }
 
-    private static Html RenderSchedule(LimitsReply current, DashboardActionControls change, FormValues typed) =>
+    private static Html RenderSchedule(LimitsReply current, DashboardActionControls controls, FormValues form) =>
         Html.Of($"""
         <section class="card" aria-labelledby="schedule">
         <h2 id="schedule">Schedule</h2>
         <p>Other rates for certain times, in the node's time zone ({current.InForce.TimeZone}).</p>
         <ul class="rules">{Html.Each(
-            current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, change))}</ul>
-        {change.Form(
+            current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, controls))}</ul>
+        {controls.Form(
             "schedule", "Add to the schedule", "weightswarm limits set --up 500kB --when 'mon-fri 08:00-18:00'",
             Html.Of($"""
-            <div class="fields">{DashboardActionControls.Field("when", "Times", typed["when"], "mon-fri 08:00-18:00")}
-            {DashboardActionControls.OptionalField("up", "Upload at these times", typed["up"], "unchanged")}
-            {DashboardActionControls.OptionalField("down", "Download at these times", typed["down"], "unchanged")}</div>
+            <div class="fields">{DashboardActionControls.Field("when", "Times", form["when"], "mon-fri 08:00-18:00")}
+            {DashboardActionControls.OptionalField("up", "Upload at these times", form["up"], "unchanged")}
+            {DashboardActionControls.OptionalField("down", "Download at these times", form["down"], "unchanged")}</div>
             """))}
         </section>
         """);
 
-    private static Html RenderRule(LimitRuleInfo rule, DashboardActionControls change)
+    private static Html RenderRule(LimitRuleInfo rule, DashboardActionControls controls)
     {
         var when = string.Join("; ", rule.When);
         string[] rates =
@@ -86,7 +86,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
         var options = string.Concat(rule.When.Select(times => $" --when {ShellQuoting.Quote(times)}"));
         return Html.Of($"""
             <li data-key="{when}"><p><b>{when}</b>: {string.Join(", ", rates.Where(rate => rate.Length > 0))}</p>
-            {(rule.IsConfigured ? Html.Of($"<p class=\"small\">Set in the configuration file</p>") : change.Form(
+            {(rule.IsConfigured ? Html.Of($"<p class=\"small\">Set in the configuration file</p>") : controls.Form(
                 "unschedule", "Remove", $"weightswarm limits clear{options}",
                 DashboardActionControls.Hidden("times", when)))}</li>
             """);

@@ -10,43 +10,43 @@ namespace WeightSwarm.Node.Api.Dashboard.Listing;
 
 /// <summary>Serves /models: one page of the catalogue, searched, filtered and sorted.</summary>
 internal sealed class CataloguePage(
-    ModelCommandHandler models, ModelHealthHandler health, StatusHandler status, DashboardAuthenticator pass,
+    ModelCommandHandler models, ModelHealthHandler health, StatusHandler status, DashboardAuthenticator auth,
     Clock clock) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/models", context => DashboardPageSender.SendAsync(
         context, async cancellation => Render(
             await ReadAsync(cancellation), CatalogueQuery.Parse(context.Request.Query),
-            new DashboardActionControls(pass.IsOwner(context.Request)), clock.Time.GetLocalNow())));
+            new DashboardActionControls(auth.IsOwner(context.Request)), clock.Time.GetLocalNow())));
 
     private async Task<IReadOnlyList<ModelRow>> ReadAsync(CancellationToken cancellation)
     {
-        var node = await status.StatusAsync(new StatusRequest(), cancellation);
+        var node = await status.StatusAsync(cancellation);
         if (node.Network?.CharterKnown != true) return [.. node.Unlisted.Select(own => new ModelRow(own, null, null))];
         var copies = (await health.ReadAsync(new HealthRequest(), cancellation)).Models
             .ToDictionary(model => model.InfoHashV2);
         var (reads, isAccepted) = (node.Reads.ToDictionary(read => read.InfoHashV2), ModelRow.AcceptsSingleCopy(node));
         return
         [
-            .. (await models.ListAsync(new ListRequest(), cancellation)).Models.Select(model => new ModelRow(
+            .. (await models.ListAsync(cancellation)).Models.Select(model => new ModelRow(
                 model, copies.GetValueOrDefault(model.InfoHashV2), reads.GetValueOrDefault(model.InfoHashV2))
             { IsSingleCopyAccepted = isAccepted }),
         ];
     }
 
     internal static DashboardPage Render(
-        IReadOnlyList<ModelRow> all, CatalogueQuery query, DashboardActionControls change, DateTimeOffset now) =>
+        IReadOnlyList<ModelRow> all, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now) =>
         new("Catalogue", Html.Of($"""
             <h1 class="title">Catalogue</h1>
             <section class="models" aria-label="Models">
-            {(all.Count > 0 ? RenderResults([.. query.Search(all)], query, change, now) : Html.Of($"""
+            {(all.Count > 0 ? RenderResults([.. query.Search(all)], query, controls, now) : Html.Of($"""
                 <p>The catalogue has no models yet. <a href="/add">Add the first one</a>.</p>
                 """))}
             </section>
             """))
-        { IsOwner = change.IsOwner };
+        { IsOwner = controls.IsOwner };
 
     private static Html RenderResults(
-        List<ModelRow> found, CatalogueQuery query, DashboardActionControls change, DateTimeOffset now)
+        List<ModelRow> found, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now)
     {
         var shown = found.FindAll(query.Shows);
         var pages = Math.Max(1, (shown.Count + CatalogueQuery.PageSize - 1) / CatalogueQuery.PageSize);
@@ -70,7 +70,7 @@ internal sealed class CataloguePage(
             {(rows.Count == 0 ? Html.Of($"""
                 <p class="empty">No model matches. <a href="/models">Show all</a>, or <a href="/add">add one</a>.</p>
                 """) : Html.Of($"""
-                {ModelList.Render(rows, change, now)}
+                {ModelList.Render(rows, controls, now)}
                 <nav class="pages chips" aria-label="Pages">
                 <span class="small">{first + 1}–{first + rows.Count} of {shown.Count}</span>
                 {RenderPageLinks(query, pages)}</nav>

@@ -11,8 +11,8 @@ internal static class LocalCopySection
     /// <param name="model">The model.</param>
     /// <param name="name">Its name or id, for commands.</param>
     /// <param name="removalRule">The rule that removing it added; null if it was not removed.</param>
-    /// <param name="change">The user's controls.</param>
-    public static Html Render(ModelInfo model, string name, int? removalRule, DashboardActionControls change)
+    /// <param name="controls">The user's controls.</param>
+    public static Html Render(ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
     {
         var id = DashboardActionControls.Hidden("model", model.InfoHashV2);
         return Html.Of($"""
@@ -21,15 +21,15 @@ internal static class LocalCopySection
             {(removalRule is { } rule ? Html.Of($"""
                 <p>You removed this model, so this node does not fetch it.{(model.SlicesHeld == 0 ? ""
                     : " Its parts stay here until other nodes have enough audited copies.")}</p>
-                {change.Form("allow", "Allow it again", $"weightswarm accept {rule}", id)}
+                {controls.Form("allow", "Allow it again", $"weightswarm accept {rule}", id)}
                 """) : model.Pinned ? Html.Of($"""
                 <p>Pinned: this node keeps a whole copy. Unpinning deletes nothing.</p>
-                {change.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
+                {controls.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
                 """) : Html.Of($"""
                 <p>Pin it to keep a whole copy here, however many other nodes have one.</p>
-                {change.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
+                {controls.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
                 """))}
-            {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, change) : Html.None)}
+            {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
             </section>
             """);
     }

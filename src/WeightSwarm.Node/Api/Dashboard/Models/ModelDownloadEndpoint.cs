@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ModelFileRequestHandler files,
-    VerifiedFileStreamer pieces, DashboardAuthenticator pass) : IHttpRouteProvider
+    VerifiedFileStreamer pieces, DashboardAuthenticator auth) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
 
@@ -33,7 +33,7 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task SendAsync(HttpContext context, Func<HttpContext, List<ServedModelFile>, Task> send)
     {
-        var isOwner = pass.IsOwner(context.Request);
+        var isOwner = auth.IsOwner(context.Request);
         try
         {
             if (!isOwner)

@@ -12,16 +12,16 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
-    StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator pass, Clock clock)
+    StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
         context, async cancellation => await ReadAsync(
-            $"{context.Request.RouteValues["model"]}", new DashboardActionControls(pass.IsOwner(context.Request)),
+            $"{context.Request.RouteValues["model"]}", new DashboardActionControls(auth.IsOwner(context.Request)),
             cancellation)));
 
     private async Task<DashboardPage> ReadAsync(
-        string model, DashboardActionControls change, CancellationToken cancellation)
+        string model, DashboardActionControls controls, CancellationToken cancellation)
     {
         var swarm = await inbox.GetSnapshotAsync(cancellation);
         var found = ModelLookup.Find(swarm, model);
@@ -39,9 +39,9 @@ internal sealed class ModelPage(
             {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {LocalCopySection.Render(show.Model, handle, unsharing.FindRule(found.Entry), change)}
-            {RestoreInstructionsSection.Render(show, handle, change)}
-            {ModelFilesSection.Render(show, change)}
+            {LocalCopySection.Render(show.Model, handle, unsharing.FindRule(found.Entry), controls)}
+            {RestoreInstructionsSection.Render(show, handle, controls)}
+            {ModelFilesSection.Render(show, controls)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
@@ -51,6 +51,6 @@ internal sealed class ModelPage(
                 show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             </div>
             """))
-        { IsOwner = change.IsOwner };
+        { IsOwner = controls.IsOwner };
     }
 }

@@ -15,25 +15,25 @@ internal static class ModelProvenanceSection
         <section class="card" aria-labelledby="origin">
         <h2 id="origin">Origin</h2>
         <dl class="facts">
-        {RenderFact("Source", RenderAddress(show.Model.Source))}
+        {RenderRow("Source", RenderAddress(show.Model.Source))}
         {(show.Model.Origin == show.Model.Source
-            ? Html.None : RenderFact("Files at", RenderAddress(show.Model.Origin)))}
-        {RenderFact(
+            ? Html.None : RenderRow("Files at", RenderAddress(show.Model.Origin)))}
+        {RenderRow(
             "Last check",
             origin is null ? "" : $"{DashboardTimeFormatter.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
-        {RenderFact("Licence", show.Model.Licence)}
-        {RenderFact("Version", show.Model.Revision)}
-        {RenderFact("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
+        {RenderRow("Licence", show.Model.Licence)}
+        {RenderRow("Version", show.Model.Revision)}
+        {RenderRow("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
         </dl>
         </section>
         """);
 
     /// <summary>Renders one row of a definition list; nothing if the value is empty.</summary>
-    public static Html RenderFact(string name, Html value) =>
+    public static Html RenderRow(string name, Html value) =>
         value.IsEmpty ? Html.None : Html.Of($"<div><dt>{name}</dt><dd>{value}</dd></div>");
 
-    public static Html RenderFact(string name, string text) =>
-        RenderFact(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
+    public static Html RenderRow(string name, string text) =>
+        RenderRow(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
 
     private static Html Render(ProofInfo? proof)
     {

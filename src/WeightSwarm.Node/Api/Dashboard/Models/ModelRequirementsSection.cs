@@ -43,16 +43,16 @@ internal static class ModelRequirementsSection
 
     private static Html Render(ModelFactsInfo facts) => Html.Of($"""
         <dl class="facts">
-        {ModelProvenanceSection.RenderFact("Architecture", facts.Architecture)}
-        {ModelProvenanceSection.RenderFact("Size", facts.Parameters == 0 ? ""
+        {ModelProvenanceSection.RenderRow("Architecture", facts.Architecture)}
+        {ModelProvenanceSection.RenderRow("Size", facts.Parameters == 0 ? ""
             : string.Create(CultureInfo.InvariantCulture, $"{facts.Parameters:N0} parameters"))}
-        {ModelProvenanceSection.RenderFact("Based on", string.Join(", ", facts.MadeFrom))}
-        {ModelProvenanceSection.RenderFact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
+        {ModelProvenanceSection.RenderRow("Based on", string.Join(", ", facts.MadeFrom))}
+        {ModelProvenanceSection.RenderRow("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
             : Html.Of($"""
                 {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} never added:
                 <bdi>{SentenceFormatter.JoinFirst(facts.MissingShards)}</bdi>
                 """))}
-        {ModelProvenanceSection.RenderFact("Warning", DescribeHazards(facts))}
+        {ModelProvenanceSection.RenderRow("Warning", DescribeHazards(facts))}
         </dl>
         """);
 

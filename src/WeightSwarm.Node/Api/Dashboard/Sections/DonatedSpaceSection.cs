@@ -7,15 +7,15 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the donated folders, their usage and the controls for changing them.</summary>
 internal static class DonatedSpaceSection
 {
-    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls change) =>
+    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
         Html.Of($"""
         <section class="card disks" aria-labelledby="disk">
         <h2 id="disk">Your disk</h2>
-        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, change)) : Html.Of($"""
+        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, controls)) : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
             """))}
-        {change.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space", "weightswarm donate 500GB")}
+        {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space", "weightswarm donate 500GB")}
         </section>
         """);
 
@@ -25,7 +25,7 @@ internal static class DonatedSpaceSection
             rx="5"/></svg>
         """);
 
-    private static Html Render(DonationInfo donation, DashboardActionControls change)
+    private static Html Render(DonationInfo donation, DashboardActionControls controls)
     {
         var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
         return Html.Of($"""
@@ -34,14 +34,14 @@ internal static class DonatedSpaceSection
             {RenderBar(used, quota)}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
-            {(donation.State == "returning" ? Html.None : RenderActions(donation, change))}
+            {(donation.State == "returning" ? Html.None : RenderActions(donation, controls))}
             </div>
             """);
     }
 
-    private static Html RenderActions(DonationInfo donation, DashboardActionControls change) => Html.Of($"""
+    private static Html RenderActions(DonationInfo donation, DashboardActionControls controls) => Html.Of($"""
         <details><summary>Change</summary>
-        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
+        {controls.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
             {DashboardActionControls.Hidden("path", donation.Path)}
             {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
             """))}
@@ -49,7 +49,7 @@ internal static class DonatedSpaceSection
         <details><summary>Take back</summary>
         <p>Its copies move to other nodes first, and are deleted here once the new copies have been audited. How
         long that takes depends on those nodes.</p>
-        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
+        {controls.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>
         """);

@@ -8,7 +8,7 @@ internal static class ModelList
 {
     private const int RevisionLength = 8;
 
-    public static Html Render(IReadOnlyList<ModelRow> rows, DashboardActionControls change, DateTimeOffset now)
+    public static Html Render(IReadOnlyList<ModelRow> rows, DashboardActionControls controls, DateTimeOffset now)
     {
         var shared = rows.SelectMany(row => row.GetWarnings()).CountBy(warning => warning)
             .Where(warning => warning.Value > 1).ToList();
@@ -32,14 +32,14 @@ internal static class ModelList
                 <div class="name">{RenderName(row.Model)}
                 <p class="small">{Describe(row, now)}</p>
                 {Html.Each(row.GetWarnings(), RenderWarning)}</div>
-                {RenderCopies(row, change)}
+                {RenderCopies(row, controls)}
                 </li>
                 """))}</ul>
             """);
     }
 
     /// <summary>Renders the button that leads to the page on which a model's removal is confirmed.</summary>
-    public static Html RenderRemoveButton(ModelInfo model, DashboardActionControls change) => change.Form(
+    public static Html RenderRemoveButton(ModelInfo model, DashboardActionControls controls) => controls.Form(
         "review-removal", "Remove…", $"weightswarm unshare {model.InfoHashV2[..12]}",
         DashboardActionControls.Hidden("model", model.InfoHashV2));
 
@@ -65,7 +65,7 @@ internal static class ModelList
         return string.Join(" · ", facts.Where(fact => fact.Length > 0));
     }
 
-    private static Html RenderCopies(ModelRow row, DashboardActionControls change) =>
+    private static Html RenderCopies(ModelRow row, DashboardActionControls controls) =>
         row.Health is { } model ? Html.Of($"""
             {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(model, row.Read))}
             <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
@@ -74,5 +74,5 @@ internal static class ModelList
                 : $"{model.Whole} whole")}</span></p>
             """)
         : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Copies not tracked by this node</p>""")
-        : change.IsOwner ? RenderRemoveButton(row.Model, change) : Html.None;
+        : controls.IsOwner ? RenderRemoveButton(row.Model, controls) : Html.None;
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the network's nodes, this node's reachability and the invite button. Requires a network.</summary>
 internal static class NetworkStatusSection
 {
-    public static Html Render(StatusReply node, DashboardActionControls change) => Html.Of($"""
+    public static Html Render(StatusReply node, DashboardActionControls controls) => Html.Of($"""
         <section class="card network" aria-labelledby="network">
         <h2 id="network">Your network</h2>
         <p class="small"><bdi>{node.Network.Name}</bdi></p>
@@ -17,7 +17,7 @@ internal static class NetworkStatusSection
         {NetworkNodesDiagram.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
         <p>{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } reach ? ""
             : $" You cannot reach {UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
-        {change.Button("invite", "Invite someone", "weightswarm invite")}
+        {controls.Button("invite", "Invite someone", "weightswarm invite")}
         </section>
         """);
 

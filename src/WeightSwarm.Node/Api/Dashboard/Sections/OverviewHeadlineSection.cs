@@ -20,7 +20,7 @@ internal static class OverviewHeadlineSection
     };
 
     public static Html Render(
-        StatusReply node, IEnumerable<ModelRow> held, DashboardActionControls change, DateTimeOffset now)
+        StatusReply node, IEnumerable<ModelRow> held, DashboardActionControls controls, DateTimeOffset now)
     {
         var needs = GetActionItems(node);
         var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).ToList();
@@ -31,11 +31,11 @@ internal static class OverviewHeadlineSection
             <h1 id="answer"><span role="status">{GetTitle(node)}{RenderSummaries(needs)}</span></h1>
             <p class="lead">{DescribeContribution(node)}</p>
             {(needs.Count == 0 ? Html.None : Html.Of($"""
-                <ol class="troubles">{Html.Each(needs, need => Render(need, change, now))}</ol>
+                <ol class="troubles">{Html.Each(needs, need => Render(need, controls, now))}</ol>
                 """))}
             {(notes.Count == 0 ? Html.None : Html.Of($"""
                 <details id="notes"><summary>Notes ({notes.Count})</summary>
-                <ul class="troubles">{Html.Each(notes, note => Render([note], change, now))}</ul></details>
+                <ul class="troubles">{Html.Each(notes, note => Render([note], controls, now))}</ul></details>
                 """))}
             </div>
             {(node.Network is null ? Html.None : HeldModelsDiagram.Render([.. held.Select(row => row.Risk)]))}
@@ -66,7 +66,7 @@ internal static class OverviewHeadlineSection
             .TrimEnd();
     }
 
-    private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls change, DateTimeOffset now)
+    private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls controls, DateTimeOffset now)
     {
         var first = need[0];
         var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
@@ -74,18 +74,18 @@ internal static class OverviewHeadlineSection
             <li class="{first.Gravity}" data-key="{first.Name} {first.About}">
             <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
             <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
-            {(change.IsOwner ? RenderButton(first, change) : Html.None)}
-            {(change.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
-                ? change.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
+            {(controls.IsOwner ? RenderButton(first, controls) : Html.None)}
+            {(controls.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
+                ? controls.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
             <p class="since">{since}</p>
             </li>
             """);
     }
 
     /// <summary>Renders a button for problems that one click can fix.</summary>
-    private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls change) =>
-        diagnostic.Command == "weightswarm invite" ? change.Button("invite", "Create an invite", diagnostic.Command)
+    private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls controls) =>
+        diagnostic.Command == "weightswarm invite" ? controls.Button("invite", "Create an invite", diagnostic.Command)
         : diagnostic.Name == DiagnosticKinds.Paused.Name && diagnostic.About == "owner"
-            ? change.Button("resume", "Resume now", diagnostic.Command)
+            ? controls.Button("resume", "Resume now", diagnostic.Command)
         : Html.None;
 }

@@ -10,7 +10,7 @@ internal static class QuickControlsSection
 {
     private const uint Hour = 3600;
 
-    public static Html Render(StatusReply node, DashboardActionControls change)
+    public static Html Render(StatusReply node, DashboardActionControls controls)
     {
         var quota = (ulong)node.Donations.Sum(donation => (long)donation.QuotaBytes);
         var used = (ulong)node.Donations.Sum(donation => (long)donation.UsedBytes);
@@ -26,15 +26,15 @@ internal static class QuickControlsSection
                 <b>{ByteSize.Format(node.Traffic?.Up ?? 0)}/s</b> up,
                 <b>{ByteSize.Format(node.Traffic?.Down ?? 0)}/s</b> down
                 """))}</p>
-            {RenderControl(node.Paused.FirstOrDefault(), change)}
+            {RenderControl(node.Paused.FirstOrDefault(), controls)}
             </section>
             """);
     }
 
-    private static Html RenderControl(PauseReasonInfo? paused, DashboardActionControls change) =>
-        paused is null ? change.Form(
+    private static Html RenderControl(PauseReasonInfo? paused, DashboardActionControls controls) =>
+        paused is null ? controls.Form(
             "pause", "Pause for an hour", "weightswarm pause 1h", DashboardActionControls.Hidden("seconds", $"{Hour}"))
         : paused.Name == MonthlyCapPauseCondition.Name
             ? Html.Of($"<p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(paused.Remedy))}.</p>")
-        : change.Button("resume", "Resume now", "weightswarm resume");
+        : controls.Button("resume", "Resume now", "weightswarm resume");
 }

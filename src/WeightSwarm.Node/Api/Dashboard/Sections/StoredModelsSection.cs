@@ -8,13 +8,13 @@ internal static class StoredModelsSection
     private const int MaxShown = 5;
 
     /// <param name="held">The models, those at risk first.</param>
-    /// <param name="change">The user's controls.</param>
+    /// <param name="controls">The user's controls.</param>
     /// <param name="now">The local time.</param>
-    public static Html Render(IReadOnlyList<ModelRow> held, DashboardActionControls change, DateTimeOffset now) =>
+    public static Html Render(IReadOnlyList<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
         held.Count == 0 ? Html.None : Html.Of($"""
             <section class="models" aria-labelledby="models">
             <h2 id="models">Models you keep alive</h2>
-            {ModelList.Render([.. held.Take(MaxShown)], change, now)}
+            {ModelList.Render([.. held.Take(MaxShown)], controls, now)}
             {(held.Count <= MaxShown ? Html.None : Html.Of($"""
                 <p class="more"><a href="/models?show=here">{held.Count - MaxShown} more at equal or lower risk</a></p>
                 """))}

@@ -10,7 +10,7 @@ internal static class TransferActivitySection
     private const int MaxFetches = 3;
 
     public static Html Render(
-        StatusReply node, IReadOnlyList<FetchInfo> fetches, DashboardActionControls change, DateTimeOffset now) =>
+        StatusReply node, IReadOnlyList<FetchInfo> fetches, DashboardActionControls controls, DateTimeOffset now) =>
         Html.Of($"""
             <section class="card activity" aria-labelledby="activity">
             <h2 id="activity">Activity</h2>
@@ -23,7 +23,7 @@ internal static class TransferActivitySection
                 : Html.Of($"<p class=\"small\">This month: {TrafficFormatter.FormatMonth(month)}.</p>"))}
             {(TrafficFormatter.FormatRelay(node.Traffic?.Relay) is not { } relay ? Html.None
                 : Html.Of($"<p class=\"small\">Relay: {relay}.</p>"))}
-            {change.Link("/limits", "Edit limits", "weightswarm limits")}
+            {controls.Link("/limits", "Edit limits", "weightswarm limits")}
             </section>
             """);
 

@@ -8,7 +8,7 @@ internal static class VerificationSection
 {
     public static Html Render(
         HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTestRunning,
-        DashboardActionControls change, DateTimeOffset now) => Html.Of($"""
+        DashboardActionControls controls, DateTimeOffset now) => Html.Of($"""
         <section class="card checks" aria-labelledby="checks">
         <h2 id="checks">Checks</h2>
         <dl>
@@ -16,7 +16,7 @@ internal static class VerificationSection
         <div><dt>Test restore</dt><dd>{DescribeTestRestore(models, isTestRunning, now)}</dd></div>
         </dl>
         {(isTestRunning ? Html.None
-            : change.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
+            : controls.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
         </section>
         """);
 
