@@ -22,7 +22,7 @@ internal static class RestoreTargetFolderCheck
         var files = selection.Content.Manifest.Files;
         var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
         if (present.Length == 0) return new HashSet<int>();
-        var progress = new SynchronousProgress(
+        var progress = new InlineHashProgress(
             p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
         var verdicts = await ManifestFileVerifier
             .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
@@ -57,9 +57,4 @@ internal static class RestoreTargetFolderCheck
     private static ControlException CreateExistsError(string path, string how) => new(
         CommandExitCode.Refused, "exists",
         $"{path} exists {how}, and will not be overwritten; move it away, or restore into another folder");
-
-    private sealed class SynchronousProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
-    {
-        public void Report(FileHashProgress value) => report(value);
-    }
 }

@@ -33,7 +33,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private readonly TaskCompletionSource<CancellationToken> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly DownloadJobRunner _run;
+    private readonly DownloadJobRunner _runner;
     private readonly DownloadJobStore _store;
     private readonly DownloadStorageSelector _donations;
     private readonly ModelAdder _adder;
@@ -57,8 +57,9 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         _donations = new DownloadStorageSelector(ledger, identical);
         var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
         Lookups = new HubLookupRunner(this, planner, _donations, commits, inbox, clock);
-        _run = new DownloadJobRunner(
-            options, store, ledger, origins, adder, torrents, identical, bandwidth, traffic, clock);
+        var huggingFace = new HuggingFaceDownloader(
+            options, store, ledger, origins, identical, bandwidth, traffic, clock);
+        _runner = new DownloadJobRunner(huggingFace, torrents, ledger, origins, adder, clock);
     }
 
     /// <summary>The entry point for adding a model from Hugging Face or a mirror.</summary>
@@ -114,7 +115,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
         if (job.Found?.Download is { } download) await (job = download).StopAsync(reason: null);
-        await _run.DiscardAsync(job.Stored);
+        await _runner.DiscardAsync(job.Stored);
         Forget(job);
     }
 
@@ -361,13 +362,13 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private async Task<AddModelResult> RunInSlotAsync(DownloadJob job, CancellationToken cancellation)
     {
-        await _run.WaitUntilReadyAsync(job, cancellation);
+        await _runner.WaitUntilReadyAsync(job, cancellation);
         // A torrent takes no slot: it uses no hub, and its peers may be offline for days.
-        if (job.Stored.IsTorrent) return await _run.RunAsync(job, cancellation);
+        if (job.Stored.IsTorrent) return await _runner.RunAsync(job, cancellation);
         await _slots.WaitAsync(cancellation);
         try
         {
-            return await _run.RunAsync(job, cancellation);
+            return await _runner.RunAsync(job, cancellation);
         }
         finally
         {

@@ -1,30 +1,22 @@
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
 internal sealed class DownloadJobRunner(
-    DaemonOptions options, NodeStore store, DonationLedger ledger, WebSeedRegistry origins, ModelAdder adder,
-    TorrentDownloader torrents, IdenticalFileFinder identical, BandwidthLimiter bandwidth, TrafficMeter traffic,
-    Clock clock)
+    IDownloadSource huggingFace, IDownloadSource torrents, DonationLedger ledger, WebSeedRegistry origins,
+    ModelAdder adder, Clock clock)
 {
     private const string DonationReturnedCode = "donation-returned";
     private const int MaxChangedRetries = 3;
 
     private static readonly TimeSpan _evictionInterval = TimeSpan.FromSeconds(1);
-
-    private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
     /// <summary>
     /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
@@ -34,10 +26,7 @@ internal sealed class DownloadJobRunner(
     public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
     {
         var donation = await WaitForDonationAsync(job, cancellation);
-        if (job.Stored.IsTorrent) return;
-        // Tokens are never stored, so the owner must supply one again after a restart.
-        job.NeedsToken =
-            job.Access.IsRestored && job.Stored.GetDownloadFolder(donation.Path).ReadModel() is { IsGated: true };
+        job.NeedsToken = GetSource(job).NeedsToken(job, job.Stored.GetDownloadFolder(donation.Path));
         if (!job.NeedsToken) return;
         job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
         await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, cancellation);
@@ -62,42 +51,6 @@ internal sealed class DownloadJobRunner(
         }
     }
 
-    private async Task<AddModelResult> AttemptAsync(DownloadJob job, CancellationToken cancellation)
-    {
-        var donation = await WaitForDonationAsync(job, cancellation);
-        var folder = job.Stored.GetDownloadFolder(donation.Path);
-        return await (job.Stored.IsTorrent
-            ? RunTorrentAsync(job, folder, cancellation) : RunHubAsync(job, donation, folder, cancellation));
-    }
-
-    private async Task<AddModelResult> RunHubAsync(
-        DownloadJob job, Donation donation, ModelDownloadFolder folder, CancellationToken cancellation)
-    {
-        var (stored, name, access) = (job.Stored, job.Stored.ParseName(), job.Access);
-        var model = folder.ReadModel() ?? throw CreateDownloadGoneError(stored, folder);
-        var filesUrl = access.Server.GetFilesUrl(stored.Model, model.Commit);
-        var moved = Directory.Exists(folder.Files)
-            ? null : FindMovedFolder(donation, name.GetTorrentName(stored.Revision));
-        if (moved is null && !Directory.Exists(folder.Files)) folder.Prepare(model);
-        using var reservation = moved is null
-            ? await DownloadAsync(job, access, model, folder, filesUrl, cancellation) : null;
-        var request = new AddModelRequest(
-            moved ?? folder.Files, stored.Model, stored.Licence, stored.Revision, stored.Copies, stored.Force,
-            model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl)
-        {
-            Donation = donation.Id,
-            HubModel = model,
-            Extent = stored.Revision == model.Commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection,
-            FetchProof = (commit, paths, ended) => _commits.FetchAsync(
-                job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
-                job.Progress.SetWaiting, ended),
-        };
-        var outcome = await AddAsync(job, request, cancellation);
-        reservation?.Complete();
-        folder.Delete();
-        return outcome;
-    }
-
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
     public async Task DiscardAsync(StoredDownloadJob stored)
     {
@@ -105,6 +58,35 @@ internal sealed class DownloadJobRunner(
         var folder = stored.GetDownloadFolder(status.Donation.Path);
         await Task.Run(folder.Delete);
         await ledger.RecountAsync(stored.Donation, CancellationToken.None);
+    }
+
+    private IDownloadSource GetSource(DownloadJob job) => job.Stored.IsTorrent ? torrents : huggingFace;
+
+    private async Task<AddModelResult> AttemptAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var donation = await WaitForDonationAsync(job, cancellation);
+        var folder = job.Stored.GetDownloadFolder(donation.Path);
+        SpaceReservation? reservation = null;
+        var attempt = new DownloadAttempt(
+            job, donation, folder, async bytes => reservation = await ReserveAsync(job, bytes, cancellation),
+            () => CheckDonation(job));
+        try
+        {
+            var request = await GetSource(job).DownloadAsync(attempt, cancellation);
+            var result = await AddAsync(job, request, cancellation);
+            reservation?.Complete();
+            folder.Delete();
+            return result;
+        }
+        catch (ControlException e) when (e.Code == DonationReturnedCode)
+        {
+            folder.Delete();
+            throw;
+        }
+        finally
+        {
+            reservation?.Dispose();
+        }
     }
 
     /// <summary>Stops the job if the owner is taking back the donated folder that it downloads to.</summary>
@@ -118,58 +100,6 @@ internal sealed class DownloadJobRunner(
             "to download it elsewhere");
     }
 
-    private static ControlException CreateDownloadGoneError(StoredDownloadJob stored, ModelDownloadFolder folder) =>
-        new(
-        CommandExitCode.Failure, "download-gone",
-        $"the partial download of {stored.Model} has disappeared from '{folder.Path}': add it again");
-
-    private async Task<AddModelResult> RunTorrentAsync(
-        DownloadJob job, ModelDownloadFolder folder, CancellationToken cancellation)
-    {
-        var stored = job.Stored;
-        var torrent = folder.ReadTorrent() ?? throw CreateDownloadGoneError(stored, folder);
-        var missing = Math.Max(0, stored.Bytes - folder.GetAllocatedBytes());
-        using var reservation = await ReserveAsync(job, missing, cancellation);
-        try
-        {
-            await torrents.RunAsync(
-                torrent, folder.Files, job.Progress,
-                () =>
-                {
-                    CheckDonation(job);
-                    reservation.ReportWritten(missing - (stored.Bytes - job.Progress.Current.Done));
-                },
-                cancellation);
-        }
-        catch (ControlException e) when (e.Code == DonationReturnedCode)
-        {
-            folder.Delete();
-            throw;
-        }
-        // A torrent is one file, or one folder.
-        var path = Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files;
-        var request = new AddModelRequest(
-            path, stored.Model, stored.Licence, stored.Revision, stored.Copies, stored.Force)
-        {
-            Donation = stored.Donation,
-        };
-        var outcome = await AddAsync(job, request, cancellation);
-        reservation.Complete();
-        folder.Delete();
-        return outcome;
-    }
-
-    /// <summary>Finds files that an earlier run downloaded and moved, but did not finish adding as a model.</summary>
-    private string? FindMovedFolder(Donation donation, string torrent) =>
-        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
-            ? store.Models.List().Where(local => local.Donation == donation.Id)
-                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
-            : null;
-
-    /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
-    private bool IsAllowedOrigin(string filesUrl) =>
-        WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
-
     private async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
@@ -181,44 +111,6 @@ internal sealed class DownloadJobRunner(
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);
-        }
-    }
-
-    private async Task<SpaceReservation> DownloadAsync(
-        DownloadJob job, HubConnectionInfo access, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
-        CancellationToken cancellation)
-    {
-        var origin = WebSeedUrl.Parse(filesUrl, out var fault)
-            ?? throw new ControlException(CommandExitCode.Usage, "bad-hub", $"'{filesUrl}' {fault}");
-        var files = new WebSeedFileUrls(
-            origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
-        using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
-        var key = new ImportHashCacheKey(
-            job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
-            model.Files.Length > 1);
-        using var check = new DownloadVerifier(store.Ingest, key);
-        using var log = new DownloadedRangeLog(folder.Ranges);
-        var share = new HubDownloadBandwidth(traffic.AddHubBytes, clock.Time);
-        var source = new HubRangeFetcher(
-            new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
-            origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
-            new HttpRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
-            () => origins.Timings, clock, job.Progress);
-        var download = new ModelDownload(
-            model, folder, source, log, job.PartialRanges, check, job.Progress, () => CheckDonation(job));
-        var missing = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
-        var reservation = await ReserveAsync(job, missing, cancellation);
-        try
-        {
-            using (await bandwidth.JoinAsync(share, cancellation)) await download.RunAsync(reservation, cancellation);
-            job.IsTokenRejected = files.IsTokenRejected;
-            return reservation;
-        }
-        catch (Exception e)
-        {
-            reservation.Dispose();
-            if (e is ControlException { Code: DonationReturnedCode }) folder.Delete();
-            throw;
         }
     }
 
@@ -240,7 +132,7 @@ internal sealed class DownloadJobRunner(
         DownloadJob job, AddModelRequest request, CancellationToken cancellation)
     {
         var phase = "scanning";
-        var progress = new InlineProgress(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
+        var progress = new InlineHashProgress(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
         for (var changes = 0; ;)
         {
             try
@@ -270,9 +162,4 @@ internal sealed class DownloadJobRunner(
 
     private Task DelayAsync(CancellationToken cancellation) =>
         Task.Delay(TimeSpan.FromMilliseconds(origins.Timings.OriginRetryMs), clock.Time, cancellation);
-
-    private sealed class InlineProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
-    {
-        public void Report(FileHashProgress value) => report(value);
-    }
 }

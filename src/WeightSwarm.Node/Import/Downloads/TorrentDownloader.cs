@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Downloads third-party torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
-    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
+    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock) : IDownloadSource
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
         _timeout = TimeSpan.FromMinutes(2);
@@ -35,12 +36,32 @@ internal sealed class TorrentDownloader(
         return TorrentAddPlan.Create(request, found, link.Trackers, peers, options);
     }
 
+    public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) => false;
+
+    public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
+    {
+        var (job, folder) = (attempt.Job, attempt.Folder);
+        var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
+        var missingBytes = Math.Max(0, job.Stored.Bytes - folder.GetAllocatedBytes());
+        var reservation = await attempt.ReserveAsync(missingBytes);
+        await RunAsync(
+            torrent, folder.Files, job.Progress,
+            () =>
+            {
+                attempt.CheckCanContinue();
+                reservation.ReportWritten(missingBytes - (job.Stored.Bytes - job.Progress.Current.Done));
+            },
+            cancellation);
+        // A torrent is one file, or one folder.
+        return attempt.CreateAddRequest(Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files);
+    }
+
     /// <summary>
     /// Downloads the torrent's top folder or single file into <paramref name="folder"/> until every piece is durably on
     /// disk. Reuses existing data, and keeps it if cancelled. <paramref name="checkCanContinue"/> throws if the
     /// download must stop.
     /// </summary>
-    internal async Task RunAsync(
+    private async Task RunAsync(
         StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
         CancellationToken cancellation)
     {

@@ -52,3 +52,9 @@ internal sealed record ModelHashResult(ModelHashStatus Outcome, string Reason, H
 
 /// <summary>Progress of hashing or verification, with the relative path of the last file processed.</summary>
 internal sealed record FileHashProgress(long Bytes, long TotalBytes, string File);
+
+/// <summary>Reports progress on the calling thread, whereas <see cref="Progress{T}"/> posts it.</summary>
+internal sealed class InlineHashProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
+{
+    public void Report(FileHashProgress value) => report(value);
+}

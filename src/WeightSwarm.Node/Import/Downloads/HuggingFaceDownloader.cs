@@ -1,0 +1,88 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
+internal sealed class HuggingFaceDownloader(
+    DaemonOptions options, NodeStore store, DonationLedger ledger, WebSeedRegistry origins,
+    IdenticalFileFinder identical, BandwidthLimiter bandwidth, TrafficMeter traffic, Clock clock) : IDownloadSource
+{
+    private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
+
+    // Tokens are never stored, so the owner must supply one again after a restart.
+    public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) =>
+        job.Access.IsRestored && folder.ReadModel() is { IsGated: true };
+
+    public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
+    {
+        var (job, folder) = (attempt.Job, attempt.Folder);
+        var (stored, access) = (job.Stored, job.Access);
+        var model = folder.ReadModel() ?? throw attempt.CreateFolderGoneError();
+        var filesUrl = access.Server.GetFilesUrl(stored.Model, model.Commit);
+        var moved = Directory.Exists(folder.Files)
+            ? null : FindMovedFolder(attempt.Donation, stored.ParseName().GetTorrentName(stored.Revision));
+        if (moved is null)
+        {
+            if (!Directory.Exists(folder.Files)) folder.Prepare(model);
+            await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
+        }
+        return attempt.CreateAddRequest(moved ?? folder.Files) with
+        {
+            Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
+            HubModel = model,
+            Extent = stored.Revision == model.Commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection,
+            FetchProof = (commit, paths, ended) => _commits.FetchAsync(
+                job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
+                job.Progress.SetWaiting, ended),
+        };
+    }
+
+    /// <summary>Finds files that an earlier run downloaded and moved, but did not finish adding as a model.</summary>
+    private string? FindMovedFolder(Donation donation, string torrent) =>
+        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
+            ? store.Models.List().Where(local => local.Donation == donation.Id)
+                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
+            : null;
+
+    /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
+    private bool IsAllowedOrigin(string filesUrl) =>
+        WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
+
+    private async Task FetchFilesAsync(
+        DownloadAttempt attempt, HubConnectionInfo access, HuggingFaceModel model, string filesUrl,
+        CancellationToken cancellation)
+    {
+        var (job, folder) = (attempt.Job, attempt.Folder);
+        var origin = WebSeedUrl.Parse(filesUrl, out var fault)
+            ?? throw ControlException.Usage("bad-hub", $"'{filesUrl}' {fault}");
+        var files = new WebSeedFileUrls(
+            origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
+        using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
+        var key = new ImportHashCacheKey(
+            job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
+            model.Files.Length > 1);
+        using var verifier = new DownloadVerifier(store.Ingest, key);
+        using var log = new DownloadedRangeLog(folder.Ranges);
+        var share = new HubDownloadBandwidth(traffic.AddHubBytes, clock.Time);
+        var source = new HubRangeFetcher(
+            new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
+            origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
+            new HttpRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
+            () => origins.Timings, clock, job.Progress);
+        var download = new ModelDownload(
+            model, folder, source, log, job.PartialRanges, verifier, job.Progress, attempt.CheckCanContinue);
+        var missingBytes = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
+        var reservation = await attempt.ReserveAsync(missingBytes);
+        using (await bandwidth.JoinAsync(share, cancellation)) await download.RunAsync(reservation, cancellation);
+        job.IsTokenRejected = files.IsTokenRejected;
+    }
+}
