@@ -42,7 +42,7 @@ internal sealed record AddModelPlan(
         if (request.Name.Length > 0) _ = ParseName(request.Name);
         _ = ParseLicence(request.Licence);
         if (request.Revision.Length > 0 &&
-            ModelName.ValidateRevision(request.Revision) is { } bad) throw CreateUsageError("bad-revision", bad);
+            ModelName.ValidateRevision(request.Revision) is { } bad) throw ControlException.Usage("bad-revision", bad);
         _ = CreateFileChoice(request);
     }
 
@@ -84,7 +84,7 @@ internal sealed record AddModelPlan(
     public FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Choice, cancellation);
 
-    public ControlException CreateNoNameError() => CreateUsageError(
+    public ControlException CreateNoNameError() => ControlException.Usage(
         "no-name",
         PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
@@ -126,7 +126,7 @@ internal sealed record AddModelPlan(
     {
         if (text.Length == 0) return "";
         var read = LicenceNameParser.Parse(text);
-        return read.Licence ?? throw CreateUsageError("unknown-licence", read.Reason);
+        return read.Licence ?? throw ControlException.Usage("unknown-licence", read.Reason);
     }
 
     private static LicenceParseResult? ReadCardLicence(string folder) =>
@@ -146,22 +146,19 @@ internal sealed record AddModelPlan(
         }
         catch (ArgumentException e)
         {
-            throw CreateUsageError("bad-pattern", e.Message);
+            throw ControlException.Usage("bad-pattern", e.Message);
         }
     }
 
     private static ModelName ParseName(string text) =>
-        ModelName.Parse(text, out var fault) ?? throw CreateUsageError("bad-name", fault);
+        ModelName.Parse(text, out var fault) ?? throw ControlException.Usage("bad-name", fault);
 
     private static ControlException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
-        CreateUsageError(
+        ControlException.Usage(
         "several-models",
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
         $"--name to add them all");
-
-    private static ControlException CreateUsageError(string code, string message) =>
-        new(CommandExitCode.Usage, code, message);
 
     private static ControlException CreateScanError(FolderScanResult scan) => scan.Outcome switch
     {

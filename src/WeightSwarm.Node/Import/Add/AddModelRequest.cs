@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>The arguments of an <c>add</c>.</summary>
+/// <param name="Path">Absolute path of a folder or a single file.</param>
+/// <param name="Name">ORG/MODEL; empty to derive it from the folder.</param>
+/// <param name="Licence">Any common spelling; empty to use the model card's. Without either, the folder can only join a
+/// catalogued model.</param>
+/// <param name="Revision">Empty to derive it from the content.</param>
+/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
+/// <param name="Force">Whether to accept structurally broken weight files.</param>
+/// <param name="Origin">Base URL from which the files can be downloaded by path; may be empty.</param>
+internal sealed record AddModelRequest(
+    string Path, string Name, string Licence, string Revision, int Copies, bool Force = false, string Origin = "")
+{
+    /// <summary>Patterns of files to include that would otherwise be left out.</summary>
+    public IReadOnlyCollection<string> Include { get; init; } = [];
+
+    /// <summary>Patterns of files to leave out.</summary>
+    public IReadOnlyCollection<string> Exclude { get; init; } = [];
+
+    /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
+    public UnixUser? Caller { get; init; }
+
+    /// <summary>
+    /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
+    /// If unknown, it is detected from the folder.
+    /// </summary>
+    public GitCommitFileCoverage Extent { get; init; }
+
+    /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
+    public HuggingFaceModel? HubModel { get; init; }
+
+    /// <summary>
+    /// Description of where a new model came from; empty means Hugging Face or a compatible server, under the model's
+    /// name.
+    /// </summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>
+    /// Id of the donated storage that the folder was downloaded into; the folder is then moved to its model directory.
+    /// Null if the files belong to the user and are seeded in place.
+    /// </summary>
+    public Guid? Donation { get; init; }
+
+    /// <summary>
+    /// Fetches the proof that the files belong to a Git commit, given the commit id and file paths. If null, the proof
+    /// is read from the folder where possible.
+    /// </summary>
+    internal Func<string, IReadOnlyList<string>, CancellationToken, Task<GitCommitProof>>? FetchProof { get; init; }
+}

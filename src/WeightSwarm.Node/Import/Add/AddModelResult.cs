@@ -1,0 +1,23 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// The result of an <c>add</c>: the model's catalogue entry, whether the same content was already catalogued, notes for
+/// the owner, and the model's files.
+/// </summary>
+internal sealed record AddModelResult(
+    Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
+{
+    /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
+    public ModelInspectionResult? Facts { get; init; }
+
+    /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
+    public bool AlreadyHeld { get; init; }
+
+    /// <summary>
+    /// Whether the model still needs approval by a node that is allowed to add models to the catalogue.
+    /// </summary>
+    public bool Proposed { get; init; }
+}

@@ -1,0 +1,144 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Makes a hashed model available to the network: starts seeding it, and creates or updates its catalogue entry.
+/// </summary>
+internal sealed class ModelPublisher(
+    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
+    ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue,
+    ModelProposalService proposals, Clock clock)
+{
+    private readonly GitCommitProofBuilder _proofs = new(store.Content, clock);
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+
+    /// <summary>
+    /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases.
+    /// </summary>
+    public async Task<Entry> JoinAsync(
+        PendingModelAdd add, Entry entry, HashedModel model, CancellationToken cancellation)
+    {
+        // Files hashed under another name or revision give the same .torrent apart from its name.
+        if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
+            model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
+        StoreMetadata(model);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        if (content is null) throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem);
+        await HoldAsync(content, add.Request, add.Scan.Root, model);
+        store.Ingest.Delete(add.TorrentName);
+        return await RecordAliasesAsync(add, entry, cancellation);
+    }
+
+    /// <summary>
+    /// Seeds a new model and catalogues it, signed with <paramref name="key"/>. Without a key, proposes it to the
+    /// curators. Returns the entry and notes for the owner.
+    /// </summary>
+    public async Task<(Entry Entry, IReadOnlyList<string> Notes)> PublishAsync(
+        PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult inspection,
+        HashedModel model, CancellationToken cancellation)
+    {
+        var (request, root) = (add.Request, add.Scan.Root);
+        List<string> notes = [];
+        var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
+        var proof = await _proofs.MakeAsync(request, root, entry.Revision, model, cancellation);
+        if (proof.Note.Length > 0) notes.Add(proof.Note);
+        var extent = request.Extent != GitCommitFileCoverage.Unknown ? request.Extent : add.Plan.Extent;
+        entry = entry with { Facts = inspection.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
+        entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
+        if (key?.Curator is { } curator)
+            notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
+                .Select(other => $"the former name {other} is ignored: this node may not add models by that name"));
+        if (extent == GitCommitFileCoverage.Unconfirmed)
+            notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
+                $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
+        using (await network.LockAsync(cancellation))
+        {
+            if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
+            await CatalogueAsync(key, entry, request, root, model, cancellation);
+        }
+        store.Ingest.Delete(add.TorrentName);
+        return (entry, notes);
+    }
+
+    private async Task<Entry> RecordAliasesAsync(PendingModelAdd add, Entry entry, CancellationToken cancellation)
+    {
+        var (request, aliases) = (add.Request, GetAliases(add));
+        // The same files may be catalogued in another repository, whose branches differ.
+        if (entry.Model != request.Name && !aliases.HasName(entry.Model)) return entry;
+        var names = aliases.Names.Add(request.Name).Except([entry.Model], StringComparer.OrdinalIgnoreCase);
+        var seen = ModelAliases.Create(aliases.Refs, names);
+        if (entry.Revision == request.Revision)
+            return (await _aliases.RecordAsync(entry, seen, isRequested: false, cancellation)).Entry;
+        return request.HubModel is { } hub && entry.Model == request.Name
+            ? await _aliases.RecordSameFilesAsync(entry, hub.Commit, seen, cancellation) : entry;
+    }
+
+    // The date of a file in a cache may be in the future.
+    private ModelAliases GetAliases(PendingModelAdd add) => add.Request.HubModel is not null
+        ? add.Plan.Aliases : add.Plan.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
+
+    private Task HoldAsync(ValidatedModelMetadata content, AddModelRequest request, string root, HashedModel model) =>
+        request.Donation is { } donation
+            ? replica.IngestAsync(content, donation, root)
+            : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
+
+    /// <summary>
+    /// Adds a new model to the catalogue, or submits it for approval if there is no signing key. Starts seeding first,
+    /// so that no node looks for data that is not yet available.
+    /// </summary>
+    private async Task CatalogueAsync(
+        CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
+        CancellationToken cancellation)
+    {
+        if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
+        StoreMetadata(model);
+        await HoldAsync(new ValidatedModelMetadata(entry, model.Manifest, model.Metainfo), request, root, model);
+        if (key is null) await proposals.ProposeAsync(entry, cancellation);
+        else await catalogue.WriteAsync(key, entry, cancellation);
+        await replica.ReconcileAsync();
+    }
+
+    private void StoreMetadata(HashedModel model)
+    {
+        store.Content.Put(model.Manifest.ToBytes().Span);
+        store.Content.Put(model.MetainfoBytes.Span);
+    }
+
+    private static Entry CreateEntry(
+        HashedModel model, ModelName name, AddModelRequest request, string licence, Policy policy)
+    {
+        var layout = SliceLayout.Compute(model.Metainfo, policy.SliceBytes);
+        return new Entry
+        {
+            ModelId = model.Metainfo.InfoHashV2,
+            Model = name.ToString(),
+            Revision = request.Revision.Length > 0 ? request.Revision : model.Manifest.Hash.ToString()[..16],
+            InfoHashV1 = model.Metainfo.InfoHashV1,
+            ManifestHash = model.Manifest.Hash,
+            MetainfoHash = Hash256.Compute(model.MetainfoBytes.Span),
+            MetainfoBytes = model.MetainfoBytes.Length,
+            PieceLength = model.Metainfo.PieceLength,
+            Pieces = model.Metainfo.Pieces,
+            PiecesPerSlice = layout.PiecesPerSlice,
+            Bytes = model.Bytes,
+            Files = model.Files.Length,
+            Licence = licence,
+            Source = request.Source,
+            Copies = request.Copies,
+            SliceLeaves = layout.SliceLeaves,
+        };
+    }
+}
