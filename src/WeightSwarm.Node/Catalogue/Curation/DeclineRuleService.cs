@@ -62,19 +62,19 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
     private static void Check(ModelDeclineRule rule)
     {
         if (rule.IsEmpty)
-            throw CreateUsageError("no-criterion",
+            throw ControlException.Usage("no-criterion",
                 "specify which models to decline with --licence, --larger-than, --name or --hazard");
         CheckText("licence", rule.Licence, ModelDeclineRule.MaxLicenceLength);
         CheckText("name", rule.Name, ModelDeclineRule.MaxNameLength);
         CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
         if (rule.LargerThan is < 0 or > 1L << 60)
-            throw CreateUsageError(
+            throw ControlException.Usage(
                 "bad-size", $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
         if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
-            throw CreateUsageError("bad-name",
+            throw ControlException.Usage("bad-name",
                 $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
         if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
-            throw CreateUsageError(
+            throw ControlException.Usage(
                 "bad-hazard", $"unknown hazard '{rule.Hazard}': use one of {string.Join(", ", _hazards)}");
         CheckLicence(rule.Licence);
     }
@@ -85,20 +85,17 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
         var known = SpdxLicenceValidator.Check(licence);
         if (known.Licence is null)
-            throw CreateUsageError("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
+            throw ControlException.Usage("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
         if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
             licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
-            throw CreateUsageError(
+            throw ControlException.Usage(
                 "bad-licence", $"'{licence}' combines several licences: decline each one separately");
     }
 
     private static void CheckText(string option, string text, int maxLength)
     {
         if (text.Length > maxLength || text.Any(char.IsControl))
-            throw CreateUsageError($"bad-{option}",
+            throw ControlException.Usage($"bad-{option}",
                 $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
     }
-
-    private static ControlException CreateUsageError(string code, string message) =>
-        new(CommandExitCode.Usage, code, message);
 }

@@ -44,8 +44,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
         bool isHashed, CancellationToken cancellation)
     {
-        var nothing = new CommitComparisonResult(0, 0, "");
-        if (content.Entry.ProofHash is null) return new CommitProofResult(null, nothing, "");
+        if (content.Entry.ProofHash is null) return CommitProofResult.Miss("");
         var proof = await GetAsync(content, holders, cancellation);
         if (proof is not null)
         {
@@ -55,9 +54,8 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
             Reject(content.Entry, compared.Fault);
         }
         return FindRejection(content.Entry) is { } rejection
-            ? CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {rejection}")
-            : new CommitProofResult(
-                null, nothing, "no reachable node currently has the proof that its files match their Git commit");
+            ? CreateInvalidResult(rejection)
+            : CommitProofResult.Miss("no reachable node currently has the proof that its files match their Git commit");
     }
 
     /// <summary>
@@ -104,18 +102,16 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         CancellationToken cancellation)
     {
         var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);
-        if (proof is null)
-            return CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {problem}");
+        if (proof is null) return CreateInvalidResult(problem);
         var paths = files.ToDictionary(file => file.Path, file => Path.Combine(folder, file.Path));
         var compared = GitCommitFileVerifier.Run(
             proof.Chain, file => paths.GetValueOrDefault(file.Path), isHashed: true, cancellation);
         return compared.Fault.Length == 0 ? new CommitProofResult(proof, compared, "")
-            : CommitProofResult.Reject(
-                $"the proof that its files match their Git commit is invalid: {compared.Fault}") with
-            {
-                Compared = compared,
-            };
+            : CreateInvalidResult(compared.Fault) with { Compared = compared };
     }
+
+    private static CommitProofResult CreateInvalidResult(string reason) =>
+        CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {reason}");
 
     private void Reject(Entry entry, string problem)
     {

@@ -17,12 +17,6 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
     /// <summary>Whether the path is a metadata request under /api/models rather than a file download.</summary>
     public bool IsApi => !_fileOperations.Contains(Operation);
 
-    /// <summary>
-    /// Parses an undecoded request path; returns null if it names no model. It must be undecoded because the slashes in
-    /// a revision such as refs/pr/1 would otherwise look like path separators.
-    /// </summary>
-    public static HuggingFaceRequestPath? Parse(string target) => Parse(GetSegments(target));
-
     /// <summary>Parses decoded path segments; returns null if they name no model.</summary>
     public static HuggingFaceRequestPath? Parse(string[] parts)
     {

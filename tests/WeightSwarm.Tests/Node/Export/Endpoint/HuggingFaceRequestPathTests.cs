@@ -14,8 +14,7 @@ public class HuggingFaceRequestPathTests
     [InlineData("/api/models/gpt2/revision/main", "revision", "gpt2", "main", "")]
     public void Parse_ModelUrl_ReturnsItsFields(
         string target, string operation, string model, string revision, string path) =>
-        Assert.Equal(
-            new HuggingFaceRequestPath(operation, model, revision, path), HuggingFaceRequestPath.Parse(target));
+        Assert.Equal(new HuggingFaceRequestPath(operation, model, revision, path), Parse(target));
 
     [Theory]
     [InlineData("/")]
@@ -25,5 +24,8 @@ public class HuggingFaceRequestPathTests
     [InlineData("/api/models/")]
     [InlineData("/api/datasets/org/data")]
     [InlineData("/datasets/org/data/resolve/main/x")]
-    public void Parse_OtherUrl_ReturnsNull(string target) => Assert.Null(HuggingFaceRequestPath.Parse(target));
+    public void Parse_OtherUrl_ReturnsNull(string target) => Assert.Null(Parse(target));
+
+    private static HuggingFaceRequestPath? Parse(string target) =>
+        HuggingFaceRequestPath.Parse(HuggingFaceRequestPath.GetSegments(target));
 }
