@@ -14,7 +14,6 @@ internal static class AddModelProgressStream
     /// <summary>Adds a model, reporting its progress and current phase.</summary>
     public delegate Task<AddModelResult> AddModelOperation(IProgress<FileHashProgress> progress, Action<string> phase);
 
-    /// <summary>Runs the operation that adds a model, and returns once the result is sent to the client.</summary>
     public static async Task RunAsync(
         IServerStreamWriter<AddEvent> client, SwarmCoreWorkQueue inbox, DownloadJobManager jobs, Clock clock,
         AddModelOperation work, CancellationToken cancellation)

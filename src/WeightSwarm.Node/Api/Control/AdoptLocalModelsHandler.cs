@@ -10,7 +10,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
+/// <summary>
+/// Handles <c>adopt</c>: matches the models found on this machine against the catalogue, and shares them.
+/// </summary>
 internal sealed class AdoptLocalModelsHandler(
     LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy,
     SwarmCoreWorkQueue inbox, DownloadJobManager jobs, StateFolder state, Clock clock)
@@ -20,7 +22,7 @@ internal sealed class AdoptLocalModelsHandler(
         var catalogue = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
         var models = request.Models.Select(ToFoundModel).ToList();
         var statuses = await survey.RunAsync(models, cancellation);
-        // The command does not adopt these again, and they may have been adopted without their setup.
+        // The command skips models that are already shared, so their Ollama settings must be saved here.
         foreach (var (model, status) in request.Models.Zip(statuses))
             if (model.OllamaSetup is { } setup && status.Sharing is SharingStatus.Shared or SharingStatus.Proposed)
                 SavedOllamaSettings.Save(state, setup);

@@ -21,7 +21,9 @@ internal static class AuditReplyMapper
                     slice => freshness.IsVerified(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
-    /// <summary>Adds each replica's audit status to a <c>why</c> reply, with details for counted replicas.</summary>
+    /// <summary>
+    /// Adds each replica's audit status to a <c>why</c> reply, and explains it for those that count towards the target.
+    /// </summary>
     public static void AddTo(WhyReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
     {
         var freshness = audits.CreateEvaluator();
@@ -41,7 +43,7 @@ internal static class AuditReplyMapper
         copy.Verified = evidence <= ReplicaEvidence.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
-        if (audits.WasSlow(key)) copy.Reason += "; it was slow to answer the last timed audit of this copy";
+        if (audits.WasSlow(key)) copy.Reason += "; the holder was slow to answer the last audit";
     }
 
     /// <summary>Adds to the <c>status</c> reply the results of this node's audits of other nodes.</summary>

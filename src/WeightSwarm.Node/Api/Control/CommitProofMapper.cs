@@ -16,9 +16,8 @@ internal static class CommitProofMapper
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
     /// <summary>
-    /// Builds the reply to a request for proof that a model's files match their Git commit. Throws
-    /// <see cref="ControlException"/> if the proof is missing or invalid. To include the Git objects, pass
-    /// <paramref name="getPath"/>, which returns the path of a complete local file; otherwise pass null.
+    /// Maps a commit proof, and throws <see cref="ControlException"/> if it is missing or invalid. The reply includes
+    /// the Git objects unless <paramref name="getPath"/>, which locates a complete local file, is null.
     /// </summary>
     public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
@@ -41,10 +40,7 @@ internal static class CommitProofMapper
         return info;
     }
 
-    /// <summary>
-    /// Summarises the proof that a model's files match their Git commit, for use in a larger reply. A failed check is
-    /// described in the result instead of being thrown.
-    /// </summary>
+    /// <summary>Summarises a commit proof. A failed check is described in the result, not thrown.</summary>
     public static ProofInfo Map(CommitProofResult found)
     {
         if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };

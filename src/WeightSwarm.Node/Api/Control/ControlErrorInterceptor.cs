@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interceptor
 {
-    // Most starts are over by then.
+    // Long enough for most daemons to finish starting.
     private static readonly TimeSpan _startupWait = TimeSpan.FromSeconds(1);
 
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(

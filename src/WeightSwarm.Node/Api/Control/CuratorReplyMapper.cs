@@ -9,9 +9,7 @@ internal static class CuratorReplyMapper
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
 
-    /// <summary>
-    /// Lists the keys allowed to add models: the network's founder, then the others in the order of the network rules.
-    /// </summary>
+    /// <summary>Lists the founder, then the other curators in the order of the network rules.</summary>
     public static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
         var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
@@ -42,10 +40,7 @@ internal static class CuratorReplyMapper
         }
     }
 
-    /// <summary>
-    /// Lists the requests to add a model to the catalogue: first those that any node has published, then those that
-    /// this node has yet to publish.
-    /// </summary>
+    /// <summary>Lists all published catalogue proposals, then those that this node has yet to publish.</summary>
     public static IEnumerable<ProposalInfo> ListProposals(
         SwarmCore core, IReadOnlyList<PendingCatalogueSubmission> offers)
     {

@@ -10,9 +10,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Applies the donated folders listed in the configuration. A change made by a CLI command overrides the configuration
-/// until the two agree again, or until the size in the environment variable changes. Deleting a folder from the
-/// configuration does not stop its use: only a command does.
+/// Donates the folders listed in the configuration. A size set with <c>donate</c> overrides the configured one until
+/// both are equal again or, if an environment variable configures the size, until that variable changes. A folder that
+/// is removed from the configuration stays donated.
 /// </summary>
 internal sealed partial class DonatedFolderConfigApplier(
     LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
@@ -24,13 +24,13 @@ internal sealed partial class DonatedFolderConfigApplier(
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
-    /// <summary>Returns why a configured donated folder was not applied; empty if it was or soon will be.</summary>
+    /// <summary>Returns why a configured folder could not be donated; empty if there is no current error.</summary>
     public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
     /// <summary>
-    /// Returns the size in bytes that a CLI command last set for a donated folder: 0 if it took the folder back, null
-    /// if there was no such command.
+    /// Returns the size in bytes with which <c>donate</c> overrides the configuration: 0 if it ended the donation, null
+    /// if there is no override.
     /// </summary>
     public long? GetCommandOverride(string path)
     {
@@ -48,9 +48,9 @@ internal sealed partial class DonatedFolderConfigApplier(
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Diagnostic(
             DiagnosticKinds.DonationNotMade, problem.Key,
-            $"The configured donation of {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} cannot be " +
-            $"applied yet: {problem.Value}",
-            "It is retried every five minutes and on `weightswarm config reload`")));
+            $"Cannot donate {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} as configured: " +
+            problem.Value,
+            "The daemon retries every five minutes and on `weightswarm config reload`")));
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -93,12 +93,12 @@ internal sealed partial class DonatedFolderConfigApplier(
         .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
 
     /// <summary>
-    /// Whether a missing donated folder may be created. Usually not: its disk is probably unmounted, so it would end up
-    /// on another disk. Directly under a container volume's mount point, the disk is known to be mounted.
+    /// Whether a missing folder may be created, which is safe only directly under a container volume's mount point.
+    /// Elsewhere its disk may be unmounted, and the folder would end up on another disk.
     /// </summary>
     private static bool MayCreate(string path) => Container.IsCurrent
         && (MountEntry.Find(path)?.Point == Path.GetDirectoryName(path)
-            // The ledger refuses such a folder, with a better remedy.
+            // The ledger rejects such a folder, with a better remedy.
             || Container.ExplainNotPersistent(path) is not null);
 
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
@@ -137,10 +137,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         }
     }
 
-    /// <summary>
-    /// Saves the size that the configuration set for a donated folder, so that a later change by a CLI command can be
-    /// detected.
-    /// </summary>
+    /// <summary>Saves the applied size. Any later difference from it must come from a command.</summary>
     private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
         if (ledger.Find(path) is { } applied)
@@ -148,6 +145,6 @@ internal sealed partial class DonatedFolderConfigApplier(
         if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new EnvironmentDonationSize(bytes, null));
     }
 
-    [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]
+    [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]
     private partial void LogProblem(string path, string problem);
 }

@@ -41,15 +41,14 @@ internal sealed class DonatedSpaceHandler(
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
-                reply.Notes.Add($"{result.Message}. Its copies are counted once verified: see `weightswarm ls`");
+                reply.Notes.Add($"{result.Message}. The copies in it count once verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0)
                 reply.Notes.AddRange(
                     FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
             return reply;
         }
-        // A folder hidden by the sandbox causes misleading errors (too small, wrong owner, missing), so check that
-        // first.
+        // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
         var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.Overlaps
             or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
@@ -79,9 +78,8 @@ internal sealed class DonatedSpaceHandler(
     });
 
     /// <summary>
-    /// Changes a donated folder's size. Runs on the loop that manages local replicas, so that the loop does not use the
-    /// folder's database rows while they are moved or deleted. The loop first processes the owner's earlier requests to
-    /// take space back.
+    /// Changes a donated folder's size. Runs on the replica work queue, so that nothing uses the folder's database rows
+    /// while they are moved or deleted. Earlier requests to shrink a folder are processed first.
     /// </summary>
     private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replica.InvokeAsync(
         async stopping =>
@@ -99,7 +97,8 @@ internal sealed class DonatedSpaceHandler(
     {
         if (request.Share > FullShare)
             throw ControlException.Usage(
-                "bad-share", $"a share of {request.Share}/10000 is more than 100 % of the free space");
+                "bad-share",
+                $"cannot donate {request.Share / 100}.{request.Share % 100:00} % of the free space: use at most 100 %");
         var free = ledger.GetMaxQuota(request.Path);
         var bytes = (long)((Int128)free * request.Share / FullShare) / Megabyte * Megabyte;
         // The contents of a folder that is taken over come on top of the share, since they are not free space.

@@ -10,9 +10,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 internal static class FailureDomainWarnings
 {
-    private const string Invite = "Invite someone who lives elsewhere: `weightswarm invite`";
+    private const string Invite = "Invite someone at another location: `weightswarm invite`";
 
-    /// <summary>Returns any warnings. <paramref name="view"/> is null until the network rules are known.</summary>
+    /// <summary>Returns no warnings while <paramref name="view"/> is null, before the network rules arrive.</summary>
     public static IEnumerable<string> Build(SwarmView? view)
     {
         if (view is null) return [];
@@ -22,16 +22,16 @@ internal static class FailureDomainWarnings
             return [];
         var own = FailureDomains.FromNode(self);
         var sameDomain = others.Count(node => FailureDomains.FromNode(node).Any(own.Contains));
-        const string CountAsOne = "their copies of a model count as one, because they can all fail together";
+        const string Shared = "share a home, an internet provider or an owner: their copies of a model count as one, " +
+            "because they can all fail together";
         if (sameDomain == 0) return [];
         if (sameDomain < others.Count)
-            return [$"This node and {sameDomain} of the {others.Count} others share a home, a provider or an owner: " +
-                $"{CountAsOne}"];
+            return [$"This node and {sameDomain} of the {others.Count} others {Shared}"];
         return
         [
-            $"All nodes of this network share a home, a provider or an owner: {CountAsOne}. {Invite}",
-            "To test in one home, the founder can make each machine's copy count: `weightswarm network set " +
-            "--domains node`",
+            $"All nodes of this network {Shared}. {Invite}",
+            "For testing, the founder can have every machine counted separately: " +
+            "`weightswarm network set --domains node`",
         ];
     }
 }

@@ -2,13 +2,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Tells the owner for how many models this node holds one of the last copies.</summary>
+/// <summary>Formats the status sentence about models whose last copies are on this node.</summary>
 public static class LastCopyNoticeFormatter
 {
-    /// <summary>
-    /// Formats a sentence that says for how many models this node has the last copy or one of the last two. Returns an
-    /// empty string if there are no such models.
-    /// </summary>
+    /// <summary>Returns the sentence; empty if this node has none of the last two copies of any model.</summary>
     public static string Format(StatusReply reply)
     {
         var (models, only, last) = (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies);

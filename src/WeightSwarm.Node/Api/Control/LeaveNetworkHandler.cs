@@ -54,22 +54,22 @@ internal sealed class LeaveNetworkHandler(
             yield return $"Without the other members, this node cannot restore " +
                 $"{SentenceFormatter.JoinFirst(incomplete)}.";
         if (KnowsOthers(core) && !core.Peers.Any())
-            yield return "No member is connected, so the network will keep counting this node's copies for up to "
-                + $"{DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
+            yield return "No member is connected to learn that this node is leaving, so the network will rely on its "
+                + $"copies for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }
 
     private IEnumerable<string> GetLocalWarnings()
     {
         if (network.IsFounder)
-            yield return "The founder's key stays on this node. Nobody can change that network's rules, or who "
-                + "may add models, unless this node joins it again.";
+            yield return "This node founded the network and keeps the founder's key. Unless it rejoins, nobody can "
+                + "change the network rules or who may add models.";
         var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
         if (offered.Count > 0)
-            yield return $"This node stops asking the network to add {SentenceFormatter.JoinFirst(offered)}.";
+            yield return $"This node will stop offering {SentenceFormatter.JoinFirst(offered)} to the network.";
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
-            yield return $"This node stops downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the 'add' " +
-                "command resumes the download.";
+            yield return $"This node will stop downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the " +
+                "'add' command resumes the download.";
         if (store.Drain.Get() is not null)
-            yield return "This node stops handing its copies over to other nodes, and keeps the remaining data.";
+            yield return "This node will stop moving its copies to other nodes, and keep the remaining data.";
     }
 }

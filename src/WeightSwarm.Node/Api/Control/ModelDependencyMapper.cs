@@ -33,8 +33,7 @@ internal sealed class ModelDependencyMapper
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .ToDictionary(name => name, _ => "none", StringComparer.OrdinalIgnoreCase);
         if (_states.Count == 0) return;
-        // Later states override earlier ones: a catalogued model may also be proposed or downloading in another
-        // revision.
+        // Later states override earlier ones, since other revisions of a model may be proposed or downloading.
         foreach (var proposal in proposals.Where(proposal => proposal.RejectionReason is null))
             Set(proposal.Entry.Model, "proposed");
         foreach (var name in fetching) Set(name, "fetching");
@@ -46,10 +45,7 @@ internal sealed class ModelDependencyMapper
                 Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
     }
 
-    /// <summary>
-    /// Maps the models that a model depends on; empty if <paramref name="related"/> is null because the model's files
-    /// were never inspected.
-    /// </summary>
+    /// <summary>Maps a model's dependencies. <paramref name="related"/> is null if it was never inspected.</summary>
     public IEnumerable<NeededInfo> Map(RelatedModels? related) => GetNeeded(related).Select(needed => new NeededInfo
     {
         Model = needed.Model,

@@ -107,7 +107,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     private static ImmutableArray<Entry> PreferMain(SwarmSnapshot? swarm, ImmutableArray<Entry> found, bool orLatest)
     {
         if (found.Any(entry => entry.Model != found[0].Model)) return found;
-        // The branch may be recorded on a selection for which the complete commit was found.
+        // The branch may be recorded only on another entry, which has a subset of the same commit's files.
         List<Entry> revisions = [.. (swarm?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
             .Where(entry => entry.Model == found[0].Model)];
         ImmutableArray<Entry> main = [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
@@ -115,7 +115,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
             found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
-    /// <summary>Chooses a catalogue entry that has all requested files, preferring local and smaller ones.</summary>
+    /// <summary>Chooses an entry with all requested files: one stored here if possible, then the smallest.</summary>
     private (Entry, ImmutableArray<FileGlob>) Choose(
         string name, ImmutableArray<Entry> entries, ILookup<Hash256, string> paths, string tag,
         ImmutableArray<FileGlob> globs)

@@ -22,11 +22,11 @@ internal sealed class ModelHealthHandler(
     DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
 {
     private const string Basis =
-        "counted: the holder has hashed every piece and signed that it holds them, and no audit by this node " +
-        "contradicts that; verified: counted copies that are this node's own or recently passed an audit of random " +
-        "samples by a node in another failure domain; claimed: the other counted copies";
+        "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
+        "this node contradicts that; verified: counted, and either this node's own or recently audited with random " +
+        "samples by a node in another failure domain; claimed: counted, but not verified";
     private const string NoEstimate =
-        "not estimated: this network uses --pace drill, whose short test timers make a yearly risk meaningless";
+        "not estimated: a yearly risk is meaningless with this network's short test timers (--pace drill)";
 
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {

@@ -38,7 +38,7 @@ internal static class ModelLookup
         return GetSingle(name, found, entries);
     }
 
-    /// <summary>Like <see cref="FindEntry"/>, but returns any number of matches.</summary>
+    /// <summary>Returns all models that match a name, with the priorities of <see cref="FindEntry"/>.</summary>
     public static ImmutableArray<Entry> FindAll(
         SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
@@ -49,8 +49,8 @@ internal static class ModelLookup
     }
 
     /// <summary>
-    /// Finds a model that can be withdrawn from the catalogue. If no listed model matches, also searches those
-    /// withdrawn by a curator (a key allowed to add models), since they are still seeded.
+    /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a
+    /// curator has withdrawn: they are still seeded until the founder withdraws them too.
     /// </summary>
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {
@@ -85,12 +85,10 @@ internal static class ModelLookup
                 CommandExitCode.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
-                $"lists the " +
-                "models");
+                "lists the models");
         throw CreateAmbiguousError(name, found);
     }
 
-    /// <summary>Creates the error for a name that matches several entries.</summary>
     public static ControlException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));

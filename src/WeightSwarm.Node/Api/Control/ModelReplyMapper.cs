@@ -13,10 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>
-    /// Builds a model's description for a control API reply. If the model is not in the catalogue, the numbers of
-    /// slices and bytes stored come from this node's replica table.
-    /// </summary>
+    /// <summary>Describes a model. If it is not catalogued, its stored slices come from the replica table.</summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);
@@ -51,10 +48,7 @@ internal static class ModelReplyMapper
             ? "selection" : "",
     };
 
-    /// <summary>
-    /// Builds control API descriptions of the models that are on this node but not in the network's catalogue, sorted
-    /// by name.
-    /// </summary>
+    /// <summary>Describes the models that are on this node but not in the catalogue, sorted by name.</summary>
     public static Task<List<ModelInfo>> DescribeUnlistedAsync(
         SwarmCoreWorkQueue inbox, SwarmSnapshot? swarm, NodeStore store, ReplicaTable table,
         CancellationToken cancellation)
@@ -63,10 +57,7 @@ internal static class ModelReplyMapper
         return inbox.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
     }
 
-    /// <summary>
-    /// Builds a model's description for a control API reply, whether or not it is in the catalogue. Must run on the
-    /// event loop of the protocol state machine.
-    /// </summary>
+    /// <summary>Describes a model, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
     public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
     {
         var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
@@ -75,7 +66,6 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    /// <summary>Builds the control API description of a model that is in the catalogue.</summary>
     public static ModelInfo MapCatalogued(SwarmSnapshot swarm, Core.Content.Models.Entry entry) => Map(
         swarm, entry, new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, swarm.View!.Policy.IsPrivate));
 

@@ -14,9 +14,10 @@ internal sealed record ModelReportSnapshot(
 {
     public SwarmView View => Reach.View;
 
-    /// <summary>Takes a snapshot; null until the network rules have been received.</summary>
-    /// <param name="core">The core, or null if there is no network.</param>
-    /// <param name="model">The only model whose audit results are needed, or null for all.</param>
+    /// <summary>
+    /// Takes a snapshot with the audit results of one model, or of all if <paramref name="model"/> is null. Returns
+    /// null without a network or its rules.
+    /// </summary>
     public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model) =>
         HolderReachability.FromCore(core) is { } reach
             ? new ModelReportSnapshot(core!.Snapshot, reach, new AuditSnapshot(core, model), core.Proposals) : null;

@@ -52,9 +52,8 @@ internal sealed class NetworkCommandHandler(
             cancellation);
         if (request.Copies > 0 && exceptions.Count > 0)
             reply.Notes.Add(
-                $"These models keep their own number of copies: {SentenceFormatter.JoinFirst(exceptions)}. To change " +
-                $"that: "
-                    + "`weightswarm network set --model MODEL --copies default`");
+                $"Models with their own target are not affected: {SentenceFormatter.JoinFirst(exceptions)}. To " +
+                "reset one: `weightswarm network set --model MODEL --copies default`");
         return reply;
     }
 
@@ -75,10 +74,10 @@ internal sealed class NetworkCommandHandler(
             FollowsNetwork = after.Entry.Copies == 0,
         };
         if (after.Entry.Copies != copies)
-            reply.Notes.Add("Someone else also added this model, and their number of copies takes precedence; " +
+            reply.Notes.Add("Someone else also added this model, and the target they set takes precedence; " +
                 "the network's founder can overrule it");
         if (after.Origin.HasChanged) reply.Notes.Add(
-            "This number includes extra copies, because the model has changed or is unavailable at its origin");
+            "The target includes extra copies, because the model's origin no longer offers it unchanged");
         if (after.IsFounderEntry && !before.IsFounderEntry)
             reply.Notes.Add("The model's catalogue entry now belongs to the founder, so whoever added the model " +
                 "can no longer change or withdraw it");
@@ -105,7 +104,7 @@ internal sealed class NetworkCommandHandler(
     private static Policy Apply(CreateNetworkRequest request, Policy defaults)
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
-            ?? throw ControlException.Usage("bad-pace", $"--pace {request.Pace} is unknown; use real or drill");
+            ?? throw ControlException.Usage("bad-pace", $"--pace must be real or drill, not '{request.Pace}'");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
             throw ControlException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
@@ -126,7 +125,7 @@ internal sealed class NetworkCommandHandler(
             "" => policy.Domains,
             "subnet" => FailureDomainRule.Subnet,
             "node" => FailureDomainRule.Node,
-            _ => throw ControlException.Usage("bad-domains", $"--domains {domains} is unknown; use subnet or node"),
+            _ => throw ControlException.Usage("bad-domains", $"--domains must be subnet or node, not '{domains}'"),
         },
     };
 
@@ -134,8 +133,8 @@ internal sealed class NetworkCommandHandler(
         ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
     private static string DescribeSurplusDeletion(long settleMs) =>
-        $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and keep up to " +
-        "two more than the target";
+        $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and may keep " +
+        "up to two copies above the new target";
 
     private async Task<NetworkReply> ShowNewNetworkAsync(CancellationToken cancellation)
     {

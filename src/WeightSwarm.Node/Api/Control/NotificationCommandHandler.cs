@@ -15,8 +15,7 @@ internal sealed class NotificationCommandHandler(
 
     public ReceiversReply Show() => BuildReply(receivers.GetAll().Select(MapReceiver));
 
-    /// <param name="request">The recipient to add.</param>
-    /// <param name="user">The requesting user's ID.</param>
+    /// <summary>Adds a recipient. <paramref name="user"/> is the caller's Unix user id; null if unknown.</summary>
     public ReceiversReply Add(AddReceiverRequest request, uint? user)
     {
         var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(

@@ -20,10 +20,8 @@ internal sealed class PinHandler(
 
     private readonly Lock _lock = new();
 
-    /// <summary>
-    /// Pins the requested model, if any, so that this node stores all of it. Returns the list of pinned models.
-    /// </summary>
-    /// <exception cref="ControlException">The model is unknown, is refused by this node, or does not fit.</exception>
+    /// <summary>Pins the requested model, if any, and lists the pinned models.</summary>
+    /// <exception cref="ControlException">The model is unknown, is declined by this node, or does not fit.</exception>
     public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
     {
         if (request.Model.Length == 0) return await ListAsync(changed: null, cancellation);
@@ -82,8 +80,8 @@ internal sealed class PinHandler(
         var missing = GetMissingBytes(core, entry);
         if (missing == 0) return entry;
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw CreateError("in-place", entry, "it is served from your own folder, which lacks some parts and is " +
-                $"never written to. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
+            throw CreateError("in-place", entry, "your own folder has only some of its parts, and this node " +
+                $"never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
                 "copy, and add that instead");
         freeBytes += core.GetCacheRoom(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
@@ -93,7 +91,7 @@ internal sealed class PinHandler(
         var available = Math.Max(0, freeBytes - promised);
         return missing <= available ? entry : throw new ControlException(
             CommandExitCode.NoSpace, "no-room",
-            $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and the donations have " +
+            $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and donated folders have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
             $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
     }

@@ -74,8 +74,9 @@ internal static class PlanExplanationMapper
         if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
             return count.Durable >= count.Target ? "nothing: all copies exist"
-                : "nothing yet: the copies that are offline may still come back";
+                : "wait: the offline copies may still come back";
         return count.Need == 0 ? $"{count.Claims} being fetched"
-            : $"{count.Need} more needed; each other node decides for itself whether to make a copy";
+            : $"{Plural.Format(count.Need, "more copy", "more copies")} needed; each other node decides whether to " +
+                "make one";
     }
 }

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What the CLI and the dashboard tell the owner before a model is published.</summary>
+/// <summary>The warning that the CLI and the dashboard show before a model is published.</summary>
 public static class PrePublishNotices
 {
     /// <summary>Describes who can fetch what is about to be published.</summary>

@@ -10,7 +10,10 @@ public static class ProblemGrouper
 {
     private const string Note = "note";
 
-    /// <summary>Groups problems, most severe first. The node's own problems are grouped by their remedy.</summary>
+    /// <summary>
+    /// Groups problems in their given order, omitting notes. Problems with the same remedy share a group, unless they
+    /// are about a particular item such as a model or a folder.
+    /// </summary>
     public static IReadOnlyList<IReadOnlyList<TroubleInfo>> Group(IEnumerable<TroubleInfo> diagnostics)
     {
         var items = new List<List<TroubleInfo>>();

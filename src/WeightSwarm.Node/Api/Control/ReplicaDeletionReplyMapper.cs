@@ -23,7 +23,10 @@ internal static class ReplicaDeletionReplyMapper
         where report.Slice < entry?.Slices
         select Map(report, entry));
 
-    /// <summary>Lists the deletions that the owner must confirm because the model is not in the catalogue.</summary>
+    /// <summary>
+    /// Lists the replicas that cannot be deleted without <c>unshare --now</c>: their model is not in the catalogue, so
+    /// no other node will copy them.
+    /// </summary>
     public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
         from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
         let blocked = replica.BlockedRelease

@@ -20,7 +20,7 @@ public static class RestoreFromDisksHandler
         Action<Export.Restore.RestoreProgress> report, Action<string> warn, CancellationToken cancellation)
     {
         if (!Path.IsPathRooted(request.Folder))
-            throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
+            throw ControlException.Usage("bad-path", $"the folder '{request.Folder}' is not an absolute path");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
         var model = ModelReplyMapper.Map(null, restorer.Entry);

@@ -43,9 +43,6 @@ internal static class ScrubStatusMapper
         public long? OldestMs { get; set; }
     }
 
-    /// <summary>
-    /// Merges the scrub status of two folders of one model, adding up the slice counts and keeping the older read time.
-    /// </summary>
     private static ModelReadInfo Combine(ModelReadInfo one, ModelReadInfo other) => new(one)
     {
         Slices = one.Slices + other.Slices,

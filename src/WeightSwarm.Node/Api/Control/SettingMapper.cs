@@ -18,7 +18,7 @@ public static class SettingMapper
         return reply;
     }
 
-    /// <summary>Maps one setting's value.</summary>
+    /// <summary>Converts a setting's value and its source to a control API message.</summary>
     public static SettingInfo Map(SettingValue value) => new()
     {
         Name = value.Setting.Name,
@@ -28,7 +28,7 @@ public static class SettingMapper
         Place = $"{value.Place}",
     };
 
-    /// <summary>Maps one configuration error.</summary>
+    /// <summary>Converts a configuration error to a control API message.</summary>
     public static SettingFaultInfo Map(SettingError fault) => new()
     {
         Place = $"{fault.Place}",

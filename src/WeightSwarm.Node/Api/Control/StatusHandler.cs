@@ -51,7 +51,7 @@ internal sealed class StatusHandler(
     public Task<PeersReply> PeersAsync(CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
-    /// <summary>Fills in the status fields that must be read on the event loop, and returns a snapshot.</summary>
+    /// <summary>Fills in the fields that need the event loop, and returns the network state for the rest.</summary>
     private static SwarmSnapshot? AddCoreState(SwarmCore? core, StatusReply reply)
     {
         if (core is null) return null;

@@ -18,7 +18,7 @@ internal sealed class StopSharingHandler(
     SwarmCoreWorkQueue inbox, DeclineRuleService rules, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
     DonationLedger ledger, PinHandler pins)
 {
-    /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
+    /// <summary>The reason stored in the decline rule that <c>unshare</c> adds. Rules are found by this text.</summary>
     public const string Reason = "not shared any more";
 
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
@@ -43,8 +43,8 @@ internal sealed class StopSharingHandler(
     }
 
     /// <summary>
-    /// Returns the number of the blocking rule that <c>unshare</c> added for this model or another revision of it; null
-    /// if there is none.
+    /// Returns the number, as listed by <c>declined</c>, of the rule that <c>unshare</c> added for any revision of this
+    /// model; null if there is none.
     /// </summary>
     public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
         ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
@@ -52,8 +52,8 @@ internal sealed class StopSharingHandler(
     private static ModelDeclineRule CreateRule(Entry entry) => new() { Name = entry.Model, Reason = Reason };
 
     /// <summary>
-    /// Adds a rule that stops this node from storing the model. Rules are normally published, which would reveal the
-    /// model's name, so the rule stays private if the model is not in the catalogue.
+    /// Adds a decline rule, so that this node does not fetch the model again. The rule stays local if the model is not
+    /// in the catalogue, because publishing it would reveal the model's name.
     /// </summary>
     private int AddRule(Entry entry, ModelCatalogueStatus listing)
     {
@@ -111,7 +111,7 @@ internal sealed class StopSharingHandler(
             .Union(store.Scrubs.ListSuspect(local.Key));
 
     /// <summary>
-    /// Counts a model slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
+    /// Counts the other online nodes that hold a slice, intend to keep it and have failed no audit of it.
     /// </summary>
     private static int CountOtherCopies(SwarmView view, ModelReplicationSnapshot model, int slice) =>
         model.Holders.Count(holder =>

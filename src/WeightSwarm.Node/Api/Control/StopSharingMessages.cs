@@ -2,14 +2,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Describes the removal of a model in the same words for the CLI and the dashboard.</summary>
+/// <summary>Describes the effects of <c>unshare</c>, for the CLI and the dashboard.</summary>
 public static class StopSharingMessages
 {
     /// <summary>Describes how much a previewed <c>unshare --now</c> would delete.</summary>
     public static string DescribeDeletion(UnshareReply preview) =>
         $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders.";
 
-    /// <summary>Describes whether other nodes have what a previewed <c>unshare --now</c> would delete.</summary>
+    /// <summary>Describes the copies that would remain on other nodes after <c>unshare --now</c>.</summary>
     public static string DescribeOtherCopies(UnshareReply preview) => preview switch
     {
         { HasOtherCopies: false } =>
@@ -17,7 +17,8 @@ public static class StopSharingMessages
         { OtherCopies: 0 } =>
             $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
             "another copy appears, the network loses the model.",
-        _ => $"When last reported, every part was on at least {Plural.Format(preview.OtherCopies, "other node")}.",
+        _ => "At last report, each part of the model was on at least " +
+            $"{Plural.Format(preview.OtherCopies, "other node")}.",
     };
 
     /// <summary>Describes what happens to the model's files, in sentences without a final full stop.</summary>

@@ -16,9 +16,9 @@ internal static class StuckDrainAdvice
         var names = SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
         List<string> advice =
         [
-            $"A drain cannot finish for {names}: {Plural.Format(first.Target, "copy", "copies")} must remain on " +
-                "other nodes, and no further node can take one. It continues when another node joins, comes back " +
-                "online or donates more space",
+            $"This node cannot finish handing over {names}: {Plural.Format(first.Target, "copy", "copies")} must " +
+                "remain on other nodes, and too few nodes can store one. The drain continues when another node " +
+                "joins, comes back online or donates more space",
         ];
         if (reachable > 0)
             advice.Add($"To finish with fewer copies, {(isFounder ? "run" : "ask the founder to run")} " +

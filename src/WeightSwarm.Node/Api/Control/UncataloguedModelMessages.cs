@@ -10,12 +10,12 @@ public static class UncataloguedModelMessages
     {
         "withdrawn" when model.Seeded => "withdrawn by whoever added it: still shared, but no new copies are made",
         "withdrawn" => "withdrawn by the founder: kept here, but not shared",
-        "proposed" => "proposed: shared, but no copies are made unless it is accepted into the catalogue",
+        "proposed" => "proposed: shared, but other nodes make no copies until it is accepted into the catalogue",
         "local" => "local: kept here, but not shared; `weightswarm network offer MODEL` offers it to the network",
         _ => "",
     };
 
-    /// <summary>Warns that this may be the last copy. For a withdrawn model, also says how to delete it.</summary>
+    /// <summary>Warns that this node may have the last copy, and says how to delete a withdrawn model.</summary>
     public static string FormatWarning(ModelInfo model) =>
         "Yours may be the last copy." + (model.State != "withdrawn" ? ""
         : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");

@@ -9,10 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 public static class UnreachableHolderFormatter
 {
-    /// <summary>
-    /// The risk level shown for a model that has enough copies, but part of which is only on nodes that this node
-    /// cannot reach.
-    /// </summary>
+    /// <summary>The risk level of a model with enough copies, if this node can reach no holder of some slice.</summary>
     public const string Risk = "unreachable";
 
     /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
@@ -38,15 +35,15 @@ public static class UnreachableHolderFormatter
     public static string? ExplainUnrestorable(ModelHealth model)
     {
         if (model.SlicesUnreachable == 0) return null;
-        var parts = model.SlicesUnreachable == model.Slices ? "no holder"
-            : $"no holder of {model.SlicesUnreachable} of its {model.Slices} parts";
+        var parts = model.SlicesUnreachable == model.Slices ? ""
+            : $" for {model.SlicesUnreachable} of its {model.Slices} parts";
         var holders = model.UnreachableHolders.Select(holder => $"{Abbreviate(holder.NodeId)}: " + holder.Reason switch
         {
             NoPath => "no path",
             Offline => "offline",
             _ => "not connected",
         });
-        return $"cannot be restored here now, because {parts} can be reached " +
+        return $"cannot be restored here now, because no holder can be reached{parts} " +
             $"({SentenceFormatter.JoinFirst([.. holders])})";
     }
 

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class UpstreamStatusMapper
 {
-    /// <summary>Maps a model's availability at its download origin; null while that is unknown.</summary>
+    /// <summary>Describes whether a model is still available at its download origin; null if unknown.</summary>
     public static V1.OriginInfo? Map(ModelReplicationSnapshot model, Policy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;

@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>plan --what-if</c>: predicts what all planners would do in a hypothetical network.</summary>
+/// <summary>Handles <c>plan --what-if</c>: predicts the repairs after losing nodes or changing the target.</summary>
 internal sealed class WhatIfPlanHandler(SwarmCoreWorkQueue inbox, Clock clock)
 {
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
@@ -14,7 +14,7 @@ internal sealed class WhatIfPlanHandler(SwarmCoreWorkQueue inbox, Clock clock)
         var question = Core.Replication.Planning.Forecasts.WhatIfScenario.Parse(request.Question)
             ?? throw ControlException.Usage(
             "bad-what-if",
-            $"'{request.Question}' is not a supported question: use " +
+            $"'{request.Question}' is not a supported scenario: use " +
             $"{Core.Replication.Planning.Forecasts.WhatIfScenario.Forms}");
         var view = RequireView(await inbox.GetSnapshotAsync(cancellation));
         // Views are immutable, so the core keeps running during the computation.

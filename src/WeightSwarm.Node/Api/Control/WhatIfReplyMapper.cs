@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Evaluates a what-if question and maps the result to a control API reply.</summary>
+/// <summary>Evaluates a what-if scenario and maps the result to a control API reply.</summary>
 internal static class WhatIfReplyMapper
 {
     public static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)

@@ -78,7 +78,7 @@ internal static class DashboardPageSender
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
     }
 
-    /// <summary>Sends a page with the HTTP status of its problem, if it has one.</summary>
+    /// <summary>Sends a page with status 200, or with the status that matches the error it shows.</summary>
     public static Task SendAsync(HttpContext context, DashboardPage page) => SendAsync(
         context,
         page.Problem?.Exit switch

@@ -18,18 +18,20 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator auth) : IH
         context.GetEndpoint() is RouteEndpoint && FindError(context.Request) is { } error
             ? DashboardPageSender.SendAsync(context, _ => throw error) : next(context));
 
-    /// <summary>Whether a request is a small form from a page with the request's own origin.</summary>
+    /// <summary>Whether a request is a same-origin form post of at most 16 KiB.</summary>
     public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
         && request.HasFormContentType && request.ContentLength is <= MaxFormBytes;
 
-    /// <summary>Returns the request's origin as browsers write it. A proxy may add the default port.</summary>
+    /// <summary>
+    /// Returns the request's origin as browsers write it: without the default port that a proxy may add.
+    /// </summary>
     public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
         ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
 
     private ControlException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
         : !IsOwnForm(request) ? new ControlException(CommandExitCode.Refused, "not-this-page",
-            "changes can be made only with the buttons on this dashboard")
+            "the request did not come from this dashboard: make changes with its own buttons")
         : !auth.IsOwner(request) ? new ControlException(CommandExitCode.Refused, "not-let-in",
             "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
         : null;

@@ -4,8 +4,8 @@ using WeightSwarm.Node.Api.Http;
 namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>
-/// Signs users of the remote dashboard in, with the password or a link from <c>weightswarm open</c>, and out. Those who
-/// have not signed in get only the sign-in page and the static assets, whatever they request.
+/// Handles sign-in and sign-out on the remote dashboard. Users sign in with the password or a link from <c>weightswarm
+/// open</c>. Until then, they get only the sign-in page and the static assets.
 /// </summary>
 internal sealed partial class RemoteSignInEndpoint(
     DashboardSessions sessions, DashboardAuthenticator links, SignInThrottle throttle, LocalNetwork network,

@@ -18,7 +18,7 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
 
     public bool IsRunning => !_running.IsCompleted;
 
-    /// <summary>Starts a test restore of any model and returns once it is running.</summary>
+    /// <summary>Starts a test restore of a random model, unless one is running. Does not wait for the result.</summary>
     /// <exception cref="ControlException">The restore could not be started.</exception>
     public async Task StartAsync()
     {

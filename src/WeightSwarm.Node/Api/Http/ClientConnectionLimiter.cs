@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>Closes a client's connections beyond a limit, so that it cannot occupy a port. Thread-safe.</summary>
+/// <summary>Limits each client's connections, so that one client cannot use up a server's. Thread-safe.</summary>
 /// <param name="maxConnections">The limit for each key.</param>
 /// <param name="getKey">Returns the key under which an address is counted; null to exempt it.</param>
 internal sealed class ClientConnectionLimiter(int maxConnections, Func<IPAddress, IPAddress?> getKey)

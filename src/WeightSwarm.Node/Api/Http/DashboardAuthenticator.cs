@@ -8,12 +8,12 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Authorises changes made through a browser. Users sign in with a link that only those who may control the daemon can
-/// get. A link works once, within ten minutes, and sets a cookie valid for 12 hours. Both carry their expiry time,
-/// signed with a secret in the state folder. Thread-safe. <para> Browsers send a cookie to every port of its host, and
-/// any local user can listen on one. The cookie is therefore limited to a random path that no other server can guess,
-/// under which the same pages are served. </para>
+/// Signs users in to the local dashboard with a link from the control socket. A link works once, within ten minutes,
+/// and sets a cookie valid for 12 hours. Link and cookie carry their expiry time, signed with a secret in the state
+/// folder. Thread-safe.
 /// </summary>
+/// <remarks>Browsers send a cookie to every port of its host, including a port on which another local user listens. The
+/// cookie is therefore scoped to a random URL path prefix, under which the whole dashboard is also served.</remarks>
 internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts port, Clock clock)
 {
     /// <summary>Name of the query parameter that carries the one-time key in a sign-in link.</summary>
@@ -41,7 +41,7 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     /// <summary>Uses up the key of a sign-in link. Returns false if it is invalid, expired or already used.</summary>
     public bool TryUseLink(string key) => IsValid($"link-{_run}", key, LinkMs) && IsFirstUse(key);
 
-    /// <summary>Creates a random path prefix for a session, without a trailing slash.</summary>
+    /// <summary>Creates the random URL path prefix, without a trailing slash, that scopes a session's cookie.</summary>
     public static string CreateScope() =>
         ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
 

@@ -45,7 +45,8 @@ internal sealed partial class DashboardCredentials(
     }
 
     /// <summary>Stores a new password, or removes it if <paramref name="password"/> is null.</summary>
-    /// <exception cref="ControlException">The password is invalid, comes from a file or cannot be stored.</exception>
+    /// <exception cref="ControlException">The password is invalid or cannot be stored, or <see cref="PasswordFile"/> is
+    /// set and would override it.</exception>
     public void SetPassword(string? password)
     {
         if (PasswordFile is { Length: > 0 } file)
@@ -114,7 +115,7 @@ internal sealed partial class DashboardCredentials(
 
     private static string? Validate(string password) =>
         password.Length is < MinLength or > MaxLength
-            ? $"has {Plural.Format(password.Length, "character")}: use {MinLength} to {MaxLength}"
+            ? $"has {Plural.Format(password.Length, "character")}, but must have {MinLength} to {MaxLength}"
         : password.Any(c => char.IsControl(c) || c == '\uFFFD')
             ? "has a line break, a control character or invalid UTF-8: use only characters that you can type"
         : null;

@@ -6,13 +6,13 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// The sessions of the remote dashboard. One ends after 12 hours, on sign-out, when the password changes and when the
-/// daemon stops. Like the local one, its cookie is limited to a random path (<see cref="DashboardAuthenticator"/>),
-/// because a NAS runs other web servers under the same host name. Thread-safe.
+/// The sessions of the remote dashboard. A session ends after 12 hours, on sign-out, when the password changes or when
+/// the daemon stops. Its cookie is scoped to a random path (see <see cref="DashboardAuthenticator"/>), because a NAS
+/// runs other web servers under the same host name. Thread-safe.
 /// </summary>
 internal sealed class DashboardSessions(DashboardCredentials credentials, Clock clock)
 {
-    /// <summary>The most sessions at a time; a new one replaces the oldest.</summary>
+    /// <summary>The maximum number of sessions; a new one replaces the oldest.</summary>
     public const int MaxSessions = 64;
 
     private const long LifetimeMs = 12 * 3_600_000;
@@ -33,9 +33,10 @@ internal sealed class DashboardSessions(DashboardCredentials credentials, Clock 
     /// <summary>Whether <see cref="Authenticate"/> has accepted the request.</summary>
     public static bool IsSignedIn(HttpContext context) => context.User.Identity?.IsAuthenticated == true;
 
-    /// <summary>Starts a session, sets its cookie and returns the path under which it is valid.</summary>
-    /// <param name="context">The sign-in request.</param>
-    /// <param name="password">The password that was checked, which may have been replaced since.</param>
+    /// <summary>
+    /// Starts a session, sets its cookie and returns the cookie's path. The session is valid only while
+    /// <paramref name="password"/>, against which the user was checked, is in force.
+    /// </summary>
     public string Start(HttpContext context, PasswordHash password)
     {
         var session = new Session(

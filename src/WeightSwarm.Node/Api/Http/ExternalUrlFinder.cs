@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Finds the URLs at which the user of a command reaches this node from outside its machine or container. A URL has no
+/// Finds this node's URLs for a CLI user whose browser or tools run outside its machine or container. A URL has no
 /// trailing slash, and is empty if none is known to work.
 /// </summary>
 internal sealed class ExternalUrlFinder(
@@ -18,9 +18,7 @@ internal sealed class ExternalUrlFinder(
         options.DashboardListen is not { } listen ? ""
         : ConfiguredUrl?.GetLeftPart(UriPartial.Authority) ?? FormatUrl(FindHost(listen.Address, user), port.Dashboard);
 
-    /// <summary>
-    /// Returns the URL at which this node serves models over HTTP to the LAN; empty if there is none.
-    /// </summary>
+    /// <summary>Returns the URL at which this node serves models to the LAN.</summary>
     public string FindEndpointUrl(UserLocation user)
     {
         if (options.LanPort is null) return "";

@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Api.Http;
 internal interface IHttpRouteProvider
 {
     /// <summary>
-    /// Maps the component's routes, once for each server. A GET request comes from any user of this machine or from a
-    /// signed-in remote user, and must change nothing. Other methods arrive only from a signed-in user's own forms.
+    /// Maps the component's routes; called for both the local and the remote server. A GET handler must change nothing,
+    /// because any user of this machine can call it. Other methods arrive only from a signed-in user's forms.
     /// </summary>
     void Map(WebApplication app);
 }

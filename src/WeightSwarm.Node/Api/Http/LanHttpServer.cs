@@ -10,8 +10,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Serves only the model download API to the local network, if the owner has configured a port for it. Rejects clients
-/// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
+/// Serves the model download API to the local network, if the owner has configured a port for it. Rejects clients on
+/// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
 /// </summary>
 internal sealed partial class LanHttpServer(
     DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, HttpServerPorts port,
@@ -60,7 +60,7 @@ internal sealed partial class LanHttpServer(
         else if (await inbox.IsPrivateAsync(context.RequestAborted))
             await RejectAsync(
                 context, StatusCodes.Status403Forbidden,
-                "the models of a private network can only be loaded on the node's own machine");
+                "this node is in a private network, so it serves models only to programs on its own machine");
         else await endpoint.HandleAsync(context);
     }
 

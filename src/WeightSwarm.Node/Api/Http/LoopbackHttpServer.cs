@@ -34,12 +34,12 @@ internal sealed class LoopbackHttpServer(
 
     protected override void Map(WebApplication app)
     {
-        // An owner who has asked for a login must not lose it to a wrong port number. One who has not may rely on a
-        // proxy with a login of its own.
+        // A proxy that points here by mistake would bypass the remote dashboard's password. Without a remote
+        // dashboard, the owner may rely on the proxy's own authentication.
         if (options.DashboardListen is not null)
             app.Use((context, next) => !IsProxied(context.Request) ? next(context) : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status403Forbidden,
-                "this port has no login and accepts no requests from a proxy: point the proxy at port "
+                "the local dashboard has no password, so it accepts no requests from a proxy: point the proxy at port "
                 + $"{port.Dashboard} (dashboard.listen)"));
         app.Use((context, next) => _loopbackNames.Contains(context.Request.Host.Host) ? next(context)
             : DashboardRoutes.RejectAsync(

@@ -3,17 +3,15 @@ namespace WeightSwarm.Node.Api.Http;
 /// <summary>Defines all Prometheus metrics. Each is documented in the manual, and their names never change.</summary>
 internal static class MetricDefinitions
 {
-    /// <summary>Node metrics.</summary>
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "problems that need attention; omitted for a minute after startup"),
+            "number of problems that need attention; not reported in the first minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
         Paused = new("weightswarm_paused", "0 or 1", "whether transfers and verification are paused");
 
-    /// <summary>Model and network metrics.</summary>
     public static readonly MetricDefinition
         Models = new("weightswarm_models", "count", "models in the network, by risk level") { Label = "risk" },
         MinCopies = new("weightswarm_fewest_copies", "copies",
@@ -21,7 +19,6 @@ internal static class MetricDefinitions
         Nodes = new("weightswarm_nodes", "count", "other nodes in the network, online or absent") { Label = "state" },
         Peers = new("weightswarm_peers", "count", "nodes connected to this one");
 
-    /// <summary>Disk metrics.</summary>
     public static readonly MetricDefinition
         Donated = new("weightswarm_disk_pledged_bytes", "bytes", "donated disk space"),
         Used = new("weightswarm_disk_used_bytes", "bytes", "donated space in use"),
@@ -32,7 +29,7 @@ internal static class MetricDefinitions
         LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
             "when a part last passed a hash check; 0 if never"),
         OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
-            "when the least recently checked part was checked");
+            "time of the oldest hash check among the parts on this node");
 
     /// <summary>Counters since the daemon started.</summary>
     public static readonly MetricDefinition
@@ -42,7 +39,6 @@ internal static class MetricDefinitions
         ProofRead = new("weightswarm_proof_read_bytes_total", "bytes",
             "data read from disk to answer other nodes' audits");
 
-    /// <summary>Monthly traffic and relay metrics.</summary>
     public static readonly MetricDefinition
         MonthTraffic = new("weightswarm_month_traffic_bytes", "bytes", "uploaded and downloaded this calendar month"),
         MonthCap = new("weightswarm_month_traffic_cap_bytes", "bytes", "the monthly traffic cap; 0 if there is none"),
@@ -51,7 +47,7 @@ internal static class MetricDefinitions
         RelayRate = new("weightswarm_relay_bytes_per_second", "bytes/s", "current rate of relayed data"),
         RelayLimit = new("weightswarm_relay_limit_bytes_per_second", "bytes/s",
             "rate limit for relayed data; 0 if unlimited"),
-        RelayMonth = new("weightswarm_relay_month_bytes", "bytes", "relayed this calendar month");
+        RelayMonth = new("weightswarm_relay_month_bytes", "bytes", "data relayed this calendar month");
 
     /// <summary>All metrics, in output order.</summary>
     public static ImmutableArray<MetricDefinition> All { get; } =

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
 /// Serves the dashboard and metrics to other machines, if the owner has set <c>dashboard.listen</c>. Every request
-/// needs a session or the metrics token, even one from this machine, which may be a reverse proxy's.
+/// needs a session or the metrics token. Loopback is not exempt, because a reverse proxy may connect from there.
 /// </summary>
 internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts port, DashboardRoutes routes,

@@ -53,10 +53,7 @@ internal sealed class SignInThrottle(Clock clock)
         }
     }
 
-    /// <summary>
-    /// Clears a client's password attempts after it signs in. The client also becomes exempt from the rate limit shared
-    /// by all clients that have never signed in.
-    /// </summary>
+    /// <summary>Clears a client's attempts, and exempts it from the shared rate limit.</summary>
     public void OnSignedIn(IPAddress client)
     {
         lock (_lock)
@@ -69,7 +66,7 @@ internal sealed class SignInThrottle(Clock clock)
     }
 
     /// <summary>
-    /// Clears all sign-in delays, so that an owner who has replaced a forgotten password can use the new one.
+    /// Clears all delays, so that an owner who has replaced a forgotten password can use the new one.
     /// </summary>
     public void Reset()
     {

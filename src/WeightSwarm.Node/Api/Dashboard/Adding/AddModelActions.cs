@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Adding;
 /// <summary>Looks up a model, adds it and cancels its download, as <c>add</c> and <c>jobs cancel</c> do.</summary>
 internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettings settings, TimeProvider time)
 {
-    // A hub's rate limit lasts minutes, and reverse proxies give up on a request after one.
+    // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
 
     private Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
@@ -72,6 +72,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         }
         catch (ControlException e) when (e.Code == "gated")
         {
+            // The message ends with "and add it again".
             throw new ControlException(
                 e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
         }

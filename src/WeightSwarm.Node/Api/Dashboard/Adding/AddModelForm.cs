@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
-/// <summary>The form that names a model to add.</summary>
+/// <summary>Renders and parses the "Add a model" form.</summary>
 internal static class AddModelForm
 {
     private static readonly string[] _fields = ["model", "files", "licence"];

@@ -27,14 +27,14 @@ internal static class AddModelPreviewPage
             <div><dt>Source</dt><dd><bdi>{model.Path}</bdi></dd></div>
             {Html.Each(model.Needed, needed => Html.Of($"""
                 <div><dt>Needs</dt><dd><bdi>{needed.Model}</bdi>{(
-                    needed.State is "none" or "lost" ? ", which is not preserved: add it as well" : "")}</dd></div>
+                    needed.State is "none" or "lost" ? ", which the network lacks: add it as well" : "")}</dd></div>
                 """))}
             </dl>
             {Html.Each(model.Notes, note => Html.Of($"""
                 <p class="why">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(note))}</p>
                 """))}
             <p>{(model.Alike.Length > 0
-                ? "The catalogue has this model already. It is downloaded only if the network lacks some of it."
+                ? "The catalogue has this model already. It is downloaded only if the network has no complete copy."
                 : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
             {DashboardActionControls.Owner.Form("add", "Add this model", "", Html.Of($"""
                 {AddModelForm.RenderHidden(form)}{DashboardActionControls.Hidden("terms", GetTerms(preview))}

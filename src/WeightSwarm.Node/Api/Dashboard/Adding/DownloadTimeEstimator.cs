@@ -18,10 +18,7 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
     private readonly Lock _lock = new();
     private Dictionary<(uint Number, ulong StartedMs, string Phase), List<(long At, ulong Bytes)>> _samples = [];
 
-    /// <summary>
-    /// Samples download progress and returns each job with its transfer rate. Omits jobs that only show what would be
-    /// downloaded.
-    /// </summary>
+    /// <summary>Samples download progress and returns each job with its transfer rate. Omits preview jobs.</summary>
     public IReadOnlyList<JobWithTransferRate> Estimate(IEnumerable<JobInfo> jobs)
     {
         var timed = new List<JobWithTransferRate>();

@@ -51,7 +51,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
 
     /// <summary>Selects the mount points that suit model storage and contain no folder already in use.</summary>
     /// <param name="mountTable">The lines of /proc/self/mountinfo.</param>
-    /// <param name="inUse">The donations and the state folder.</param>
+    /// <param name="inUse">The donated folders and the state folder.</param>
     internal static IEnumerable<string> SelectMountPoints(string[] mountTable, IReadOnlyList<string> inUse) =>
         // A later mount hides an earlier one at the same point.
         mountTable.Select(MountEntry.Parse).Reverse().DistinctBy(mount => mount.Point)
@@ -62,7 +62,10 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
             .Except(inUse.Select(folder => MountEntry.Find(folder, mountTable)?.Point ?? ""))
             .Order(StringComparer.Ordinal);
 
-    /// <summary>Returns the mount point, or a subfolder if the mount has unrelated files; null if unusable.</summary>
+    /// <summary>
+    /// Chooses the folder to donate on a mount: the mount point if it is empty or already a donated folder, otherwise
+    /// its <c>weightswarm</c> subfolder. An existing subfolder is preferred. Returns null if the folder is unusable.
+    /// </summary>
     internal static string? ChooseFolder(string point)
     {
         if (!Directory.Exists(point)) return null;

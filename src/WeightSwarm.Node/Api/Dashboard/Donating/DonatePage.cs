@@ -38,7 +38,7 @@ internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthent
     private static Html RenderChoice(DonatableFolder folder, bool isChosen) => Html.Of($"""
         <label class="choice"><input type="radio" name="path" value="{folder.Path}" required{(
             isChosen ? Html.Of($" checked") : Html.None)}>
-        <span><bdi class="path">{folder.Path}</bdi><span class="small">Room for {ByteSize.Format(folder.MaxBytes)}{(
+        <span><bdi class="path">{folder.Path}</bdi><span class="small">Space for {ByteSize.Format(folder.MaxBytes)}{(
             folder.QuotaBytes > 0 ? $"; {ByteSize.Format(folder.QuotaBytes)} donated now" : "")}</span></span></label>
         """);
 }

@@ -7,9 +7,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>
-/// Handles dashboard requests to donate disk space or take it back, like <c>donate</c>. Browsers and remote users may
-/// choose only from the permitted folders. A local script may name any folder, because signing in proved its access to
-/// the control socket.
+/// Donates disk space or takes it back, as <c>donate</c> does. Browsers and remote users may choose only folders from
+/// <see cref="DonatableFolderFinder"/>. A local script may name any folder: it got its sign-in link from the control
+/// socket, where it could do the same.
 /// </summary>
 internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFolderFinder folders)
 {

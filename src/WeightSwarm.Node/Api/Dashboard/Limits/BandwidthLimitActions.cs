@@ -34,7 +34,7 @@ internal sealed class BandwidthLimitActions(BandwidthLimitHandler limits)
         if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
         if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
         if (!request.HasUp && !request.HasDown)
-            throw ControlException.Usage("no-rate", "enter an upload rate, a download rate or both for these times");
+            throw ControlException.Usage("no-rate", "a schedule rule needs an upload rate, a download rate or both");
         await limits.SetLimitsAsync(request, cancellation);
         return _done;
     }

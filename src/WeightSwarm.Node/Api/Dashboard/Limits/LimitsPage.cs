@@ -63,7 +63,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
         Html.Of($"""
         <section class="card" aria-labelledby="schedule">
         <h2 id="schedule">Schedule</h2>
-        <p>Other rates for certain times, in the node's time zone ({current.InForce.TimeZone}).</p>
+        <p>Use different limits at certain times, given in the node's time zone ({current.InForce.TimeZone}).</p>
         <ul class="rules">{Html.Each(
             current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, controls))}</ul>
         {controls.Form(

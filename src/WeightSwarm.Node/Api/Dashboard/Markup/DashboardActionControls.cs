@@ -10,10 +10,10 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
     /// <summary>Controls for a signed-in user. Used in responses to forms, which only such a user can submit.</summary>
     public static DashboardActionControls Owner => new(IsOwner: true);
 
-    /// <summary>Renders a button. <paramref name="action"/> is the last segment of the form's URL.</summary>
+    /// <summary>Renders a button that posts to /do/ACTION, or the CLI command if the user is not signed in.</summary>
     public Html Button(string action, string label, string command) => Form(action, label, command, Html.None);
 
-    /// <summary>Renders fields followed by a button.</summary>
+    /// <summary>Renders fields and a submit button, or the CLI command if the user is not signed in.</summary>
     public Html Form(string action, string label, string command, Html fields) =>
         !IsOwner ? ShellCommandMarkup.Line(command)
         : Html.Of($"""

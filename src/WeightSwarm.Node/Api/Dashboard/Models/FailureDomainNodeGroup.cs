@@ -32,12 +32,12 @@ internal sealed record FailureDomainNodeGroup(string Name, ImmutableArray<NodeId
     private static string GetName(SwarmView view, List<NodeId> nodes)
     {
         var isByMachine = view.Policy.Domains != FailureDomainRule.Subnet;
-        if (nodes.Contains(view.Self)) return isByMachine ? "This machine" : "Your home or provider";
+        if (nodes.Contains(view.Self)) return isByMachine ? "This machine" : "Your location";
         var known = nodes.Select(node => view.Nodes.GetValueOrDefault(node)).OfType<NetworkMemberSnapshot>().ToList();
         var labels = known.SelectMany(node => new[] { node.Operator, node.Site, node.Country })
             .Where(label => label.Length > 0).Distinct(StringComparer.Ordinal).ToList();
         return labels.Count > 0 ? string.Join(", ", labels)
             : known.Count == 0 ? "Unknown location"
-            : isByMachine ? "Another machine" : "Another home or provider";
+            : isByMachine ? "Another machine" : "Another location";
     }
 }

@@ -16,10 +16,7 @@ internal sealed class GitCommitCheckCache(ModelCommandHandler models, Clock cloc
 
     private readonly ConcurrentDictionary<string, (long Since, Task<ProofInfo> Proof)> _checks = new();
 
-    /// <summary>
-    /// Returns the cached result of checking that a model, given by info-hash, matches its Git commit. Starts the check
-    /// if needed, and returns null while it is running.
-    /// </summary>
+    /// <summary>Returns the result for an info-hash, starting the check if needed; null while it is running.</summary>
     public ProofInfo? GetOrStartCheck(string model)
     {
         if (_checks.TryGetValue(model, out var check) && clock.Time.GetElapsedTime(check.Since) < _lifetime)

@@ -8,10 +8,10 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Renders the controls for this node's copy of a model: pin, remove, and undo a removal.</summary>
 internal static class LocalCopySection
 {
-    /// <param name="model">The model.</param>
-    /// <param name="name">Its name or id, for commands.</param>
-    /// <param name="removalRule">The rule that removing it added; null if it was not removed.</param>
-    /// <param name="controls">The user's controls.</param>
+    /// <summary>
+    /// Renders the section. <paramref name="name"/> identifies the model in commands. <paramref name="removalRule"/> is
+    /// the decline rule that <c>unshare</c> added, if any.
+    /// </summary>
     public static Html Render(ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
     {
         var id = DashboardActionControls.Hidden("model", model.InfoHashV2);

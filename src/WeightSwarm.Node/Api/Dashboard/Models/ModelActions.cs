@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Pins and removes models, as <c>pin</c>, <c>unpin</c>, <c>unshare</c> and <c>accept</c> do.</summary>
+/// <summary>Handles the buttons that pin, unpin or remove a model on this node, or undo its removal.</summary>
 internal sealed class ModelActions(
     PinHandler pins, StopSharingHandler unsharing, DeclineModelsHandler rules, SwarmCoreWorkQueue inbox,
     NodeStore store)
@@ -38,7 +38,7 @@ internal sealed class ModelActions(
             await unsharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation)));
     }
 
-    /// <summary>Lets this node store a removed model again.</summary>
+    /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
     public async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
     {
         var swarm = await inbox.GetSnapshotAsync(cancellation);

@@ -26,7 +26,7 @@ internal static class ModelHoldersSection
         """);
 
     private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
-        : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown from left to right.";
+        : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown in order along each bar.";
 
     private static IEnumerable<FailureDomainNodeGroup> LimitNodes(IReadOnlyList<FailureDomainNodeGroup> places)
     {
@@ -54,8 +54,7 @@ internal static class ModelHoldersSection
         """);
 
     /// <summary>
-    /// Describes one node's copy of a model: how many slices it has, how long the node has been offline, and any reason
-    /// why the copy does not count towards the replica target.
+    /// Describes a holder's number of slices, its time offline and why its copy does not count, if so.
     /// </summary>
     private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
     {

@@ -42,7 +42,7 @@ internal static class ModelProvenanceSection
         var date = proof.CommittedMs == 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds((long)proof.CommittedMs)
             .ToString("', dated 'd MMMM yyyy", CultureInfo.InvariantCulture);
         return Html.Of($"""
-            Its {Plural.Format(proof.Files, "file")} {(proof.Files == 1 ? "matches" : "match")}
+            The model's {Plural.Format(proof.Files, "file")} {(proof.Files == 1 ? "matches" : "match")}
             commit {proof.Commit[..12]}{date}
             {(proof.Title.Length == 0 ? Html.None : Html.Of($"<q><bdi>{proof.Title}</bdi></q>"))}
             """);

@@ -31,7 +31,7 @@ internal static class ModelRequirementsSection
 
     private static string FormatState(string state) => state switch
     {
-        "none" => "not preserved in this network",
+        "none" => "not in this network's catalogue",
         "lost" => "all copies are lost",
         "unwatched" => "preserved by other nodes",
         "partial" => "only some of its files are preserved",
@@ -58,7 +58,7 @@ internal static class ModelRequirementsSection
 
     private static string DescribeHazards(ModelFactsInfo facts) =>
         facts.Hazards.Contains("dangerous-pickle")
-            ? "Loading this model's files can run code on your machine, and some of them appear to do so."
+            ? "Loading this model's files can run code on your machine, and some appear to contain such code."
         : facts.Hazards.Contains("contains-pickle") ? "Loading some of this model's files can run code on your machine."
         : facts.Hazards.Contains("contains-code") ? "This model includes its own code." : "";
 }

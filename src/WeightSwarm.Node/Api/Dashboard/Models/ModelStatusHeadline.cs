@@ -45,9 +45,9 @@ internal static class ModelStatusHeadline
             _ => $"{counted} of {wanted} required copies exist.",
         };
         var fetching = health.StalledBy == UnreachableHolderFormatter.NoPath ? 0 : health.Fetching;
-        var next = fetching == 1 ? " Another is being made." : fetching > 1 ? " More are being made."
+        var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
-            : $" No node is making another: {health.WantedByNobody}.";
+            : $" No node is making another copy: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
             + (UnreachableHolderFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
     }

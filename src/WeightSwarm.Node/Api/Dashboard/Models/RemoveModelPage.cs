@@ -24,7 +24,7 @@ internal static class RemoveModelPage
                 <section class="card" aria-labelledby="wait"><h2 id="wait">Stop sharing it</h2>
                 {RenderEffects(waiting)}
                 {(waiting.Folders.Count == 0 ? Html.None : Html.Of($"""
-                    <p>The copy in your own folder stops counting at once, even if it is the network's last one.</p>
+                    <p>The network immediately loses the copy in your own folder, even if it is the last one.</p>
                     """))}
                 <p>This node will not fetch it again, until you allow that.</p>
                 {DashboardActionControls.Owner.Form("remove", "Remove", "", id)}</section>
@@ -36,7 +36,7 @@ internal static class RemoveModelPage
                 {DashboardActionControls.Owner.Form("remove", "Delete now", "", Html.Of($"""
                     {id}{DashboardActionControls.Hidden("now", "yes")}{(!MayLoseModel(now) ? Html.None : Html.Of($"""
                         <label class="choice"><input type="checkbox" name="accept-loss" value="yes" required>
-                        I accept that this model may be lost for good</label>
+                        I accept that this model may be lost permanently</label>
                         """))}
                     """))}</section>
                 """))}

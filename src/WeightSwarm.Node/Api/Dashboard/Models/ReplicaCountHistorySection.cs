@@ -34,7 +34,7 @@ internal static class ReplicaCountHistorySection
         var worst = past.Reverse().MinBy(row => row.Copies)!;
         var summary = worst.Copies < copies
             ? $"{copies} now; the lowest was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
-            : past.Any(row => row.Copies > copies) ? $"{copies} now, fewer than before."
+            : past.Any(row => row.Copies > copies) ? $"{copies} now, the lowest so far."
             : $"Steady at {copies}.";
         return Html.Of($"""
             <p class="small">{summary}</p>

@@ -2,9 +2,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>The state of each slice of a model, for one node or for all nodes combined.</summary>
-/// <param name="Kinds">One state per slice: "here", "checked", "unchecked", "coming", "idle" (held but not counted) or
-/// "missing".</param>
+/// <summary>One bar in the diagram of a model's holders, showing the state of each model slice.</summary>
+/// <param name="Kinds">One CSS class per slice. <see cref="AllKinds"/> lists those for a single node, with their
+/// labels.</param>
 internal sealed record SliceStateRow(string[] Kinds)
 {
     public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
@@ -13,13 +13,11 @@ internal sealed record SliceStateRow(string[] Kinds)
         ("idle", "not counted"), ("missing", "not held"),
     ];
 
-    /// <summary>Adjacent model slices in the same state.</summary>
     internal readonly record struct SameStateSliceRange(string Kind, int First, int Count);
 
     /// <summary>Number of model slices stored, including those that do not count as replicas.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
-    /// <summary>Builds the state of each model slice on one node from the reply to the <c>why</c> command.</summary>
     public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 

@@ -47,8 +47,8 @@ internal static class DonatedSpaceSection
             """))}
         </details>
         <details><summary>Take back</summary>
-        <p>Its copies move to other nodes first, and are deleted here once the new copies have been audited. How
-        long that takes depends on those nodes.</p>
+        <p>The copies in this folder move to other nodes first, and are deleted here once the new ones have been
+        audited. How long that takes depends on those nodes.</p>
         {controls.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>
@@ -58,7 +58,7 @@ internal static class DonatedSpaceSection
     {
         "present" => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
-        "returning" => "You are taking this space back; its copies move to other nodes first.",
+        "returning" => "You are taking this space back; the copies in it move to other nodes first.",
         "draining" => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
         _ => $"This folder is currently unavailable: {donation.Reason}",
     };

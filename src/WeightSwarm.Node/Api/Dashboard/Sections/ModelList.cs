@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders models with their copies. A warning that several of them share is written once.</summary>
+/// <summary>Renders a list of models with copy counts and warnings. A shared warning appears only once.</summary>
 internal static class ModelList
 {
     private const int RevisionLength = 8;

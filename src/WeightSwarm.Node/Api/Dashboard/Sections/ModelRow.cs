@@ -4,10 +4,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The data for one row in the dashboard's lists of models.</summary>
-/// <param name="Model">Its catalogue entry.</param>
-/// <param name="Health">Its copies; null if it is not catalogued, or only other nodes monitor it.</param>
-/// <param name="Read">Its verification on this node; null if none of it is here.</param>
+/// <summary>
+/// The data for one row in the dashboard's lists of models. <c>Health</c> is null unless this node tracks the model's
+/// replicas. <c>Read</c>, the scrub status, is null if this node stores none of the model.
+/// </summary>
 internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadInfo? Read)
 {
     // A model with a higher yearly chance of loss is not shown as safe, even if it meets its target.
@@ -15,13 +15,13 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
     private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe", ""];
 
     /// <summary>
-    /// The risk level for display; empty if unknown. A "safe" model is shown as "thin" (too few copies) if its chance
-    /// of loss within a year is too high, and an unreachable one as "endangered".
+    /// The risk level for display; empty if unknown. "unreachable" is shown as "endangered", and "safe" as "thin" if
+    /// the chance of loss within a year exceeds 5 %.
     /// </summary>
     public string Risk => Health is null ? "" : Health.Risk == UnreachableHolderFormatter.Risk ? "endangered"
         : Health.Risk == "safe" && IsShortLived ? "thin" : Health.Risk;
 
-    /// <summary>Whether the owner has acknowledged that this node is the only one.</summary>
+    /// <summary>Whether the owner has run <c>acknowledge single-copy</c>, accepting a network of one node.</summary>
     public bool IsSingleCopyAccepted { get; init; }
 
     private bool IsShortLived => Health is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLossProbability };
@@ -53,14 +53,14 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         if (Health is not { } model) yield break;
         if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
         if (model.Origin is { ExtraCopies: > 0 } origin)
-            yield return $"This model {origin.Words}, so it needs more copies";
+            yield return $"This model {origin.Words}, so the network keeps extra copies";
         if (model.Missing is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (IsSingleCopyAccepted && model.Counted > 0) yield break;
         if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
         else if (IsShortLived)
             yield return model.HasSpareNode
-                ? "Too few copies to be safe for a year: request more with `weightswarm add --copies`"
+                ? "The risk of loss within a year is high: request more copies with `weightswarm add --copies`"
                 : "No spare node can take over if one leaves: invite one with `weightswarm invite`";
     }
 }

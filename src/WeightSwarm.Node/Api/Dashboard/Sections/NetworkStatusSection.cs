@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders the network's nodes, this node's reachability and the invite button. Requires a network.</summary>
+/// <summary>Renders a member's view of its network: the nodes, its own reachability and the invite button.</summary>
 internal static class NetworkStatusSection
 {
     public static Html Render(StatusReply node, DashboardActionControls controls) => Html.Of($"""
@@ -22,7 +22,7 @@ internal static class NetworkStatusSection
         """);
 
     private static string DescribeReachability(StatusReply node) =>
-        node.Reach is null ? "This node can only connect within this machine, for testing."
+        node.Reach is null ? "This node is set up for testing, and reaches only nodes on this machine."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
             ? "No other node can be reached."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)

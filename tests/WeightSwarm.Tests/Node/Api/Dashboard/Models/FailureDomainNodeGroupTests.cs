@@ -16,7 +16,7 @@ public sealed class FailureDomainNodeGroupTests
             // Only the last node links the first and the third into one location.
             .Node(5, subnet: Elsewhere, op: "acme").LocatedIn(5, asn: 0, "BE");
         Assert.Equal(
-            [("Your home or provider", "4 2"), ("Ghent, acme, BE", "1 3 5"), ("Unknown location", "6")],
+            [("Your location", "4 2"), ("Ghent, acme, BE", "1 3 5"), ("Unknown location", "6")],
             GetLocations(swarm));
     }
 
