@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
 /// Detects the WeightSwarm container image and adapts advice to it: only volumes persist there, and it has no systemd,
-/// sudo or firewall. Advice from the methods is phrased to follow a colon, with commands in backticks.
+/// sudo or firewall. The methods return lower-case clauses for error messages, with commands in backticks.
 /// </summary>
 public static partial class Container
 {
@@ -14,18 +14,15 @@ public static partial class Container
     /// </summary>
     public const string Variable = "WEIGHTSWARM_CONTAINER";
 
-    /// <summary>The remedy for a daemon that must be restarted, as a sentence without its full stop.</summary>
+    /// <summary>Advice on restarting the daemon, without a final full stop.</summary>
     public const string RestartAdvice = "Restart the container; its log shows any error";
 
-    /// <summary>The remedy for a command that finds no daemon, as a sentence without its full stop.</summary>
+    /// <summary>Advice for when a command finds no daemon, without a final full stop.</summary>
     public const string StartAdvice =
         "Run commands in the daemon's own container, with docker exec or podman exec. If this is that container, its " +
         "log shows why the daemon is not running";
 
-    /// <summary>
-    /// Advice shown when a command in a container is denied access to the daemon's control socket. It is a sentence
-    /// without its full stop.
-    /// </summary>
+    /// <summary>Advice for when a command is denied access to the control socket, without a final full stop.</summary>
     public const string UserAdvice = "Run the command as the container's own user, without --user";
 
     /// <summary>The folder in the container image in which replicas are stored by default; a mount point.</summary>
@@ -34,14 +31,12 @@ public static partial class Container
     /// <summary>Whether this process runs in the WeightSwarm container image.</summary>
     public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
 
-    /// <summary>Suffix for a message that asks the user to mount a disk, explaining how or where to do it.</summary>
+    /// <summary>Completes the advice "mount the disk" for a container or an ordinary host.</summary>
     internal static string MountAdvice => IsCurrent
         ? " on the host, and start the container again with the same volumes as before"
         : ", for example with `sudo mount -a`";
 
-    /// <summary>
-    /// The prefix "sudo " for suggested commands that change the daemon's files; empty in a container.
-    /// </summary>
+    /// <summary>The prefix "sudo " for suggested commands; empty in a container.</summary>
     internal static string Sudo => IsCurrent ? "" : "sudo ";
 
     /// <summary>The suffix " on the host" for suggested commands in a container; empty outside a container.</summary>
@@ -67,14 +62,14 @@ public static partial class Container
         _ => null,
     };
 
-    /// <summary>Returns advice that mounts permanent storage at an absolute path.</summary>
+    /// <summary>Advises the user to mount persistent storage at an absolute path.</summary>
     internal static string SuggestVolume(string path) =>
-        "create the container with a named volume or a folder of the host there, as in " +
+        "create the container with a named volume or a host folder mounted at that path, as in " +
         $"-v {ShellQuoting.Quote($"/HOST/FOLDER:{path}")}";
 
-    /// <summary>Returns advice that makes the container's user the owner of a folder, given by absolute path.</summary>
-    /// <param name="folder">If it does not exist, the advice is for its nearest parent that does.</param>
-    /// <param name="isRecursive">Whether its contents are the daemon's too. A share may hold other people's.</param>
+    /// <summary>Advises the user to make the container's user the owner of a folder.</summary>
+    /// <param name="folder">An absolute path. If it does not exist, its nearest existing parent is used.</param>
+    /// <param name="isRecursive">Whether to include the contents. False if they may belong to other users.</param>
     internal static string SuggestChown(string folder, bool isRecursive)
     {
         while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
@@ -86,7 +81,7 @@ public static partial class Container
             "owner, with --user";
     }
 
-    /// <summary>Returns advice for an absolute path that is mounted read-only.</summary>
+    /// <summary>Advises the user how to make the read-only mount at an absolute path writable.</summary>
     internal static string SuggestWritableMount(string path) =>
         MountEntry.Find(path) is not { Point: not "/" } mount ? SuggestVolume(path)
             : $"create the container without :ro on the volume {mount.Point}; if it has no :ro, the disk has errors: " +

@@ -5,10 +5,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Checks this process's permissions on absolute paths, and suggests the command that grants them.</summary>
 internal static class FileAccessCheck
 {
-    /// <summary>
-    /// Advice for a user whose daemon has run out of file descriptors. Starts in lower case, to be appended to an error
-    /// message.
-    /// </summary>
+    /// <summary>Lower-case advice to append to an error about running out of file descriptors.</summary>
     public static string OpenFileLimitRemedy =>
         "this is retried automatically; if it recurs, raise the daemon's limit on open files " +
         (Container.IsCurrent ? "(the container's --ulimit nofile)" : "(LimitNOFILE in systemd, ulimit -n in a shell)");
@@ -27,18 +24,15 @@ internal static class FileAccessCheck
         return IsDenied(path, Write);
     }
 
-    /// <summary>
-    /// Finds a path that this process may not write: the folder itself or anything in it. Returns null if there is
-    /// none.
-    /// </summary>
+    /// <summary>Returns the folder, or a path in it, that this process may not write; null if there is none.</summary>
     public static string? FindUnwritable(string folder) => IsWriteDenied(folder) ? folder
         : !Directory.Exists(folder) ? null
         : Directory.EnumerateFileSystemEntries(folder, "*", new EnumerationOptions { RecurseSubdirectories = true })
             .FirstOrDefault(IsWriteDenied);
 
     /// <summary>
-    /// Returns advice, with the command in backticks, that gives this process access to <paramref name="path"/> in
-    /// <paramref name="folder"/>. The folder must be one that the daemon is meant to own.
+    /// Suggests a command, in backticks, that gives this process access to <paramref name="path"/>. It changes all of
+    /// <paramref name="folder"/>, which must be one that the daemon is meant to own.
     /// </summary>
     public static string SuggestFix(string folder, string path)
     {
@@ -54,18 +48,18 @@ internal static class FileAccessCheck
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
         var chown = $"sudo chown -R {user} {quoted}";
-        return HasOwnerPermissions(path) ? $"make the daemon's user its owner: `{chown}`"
+        return HasOwnerPermissions(path) ? $"give the folder to the daemon's user: `{chown}`"
             : $"restore the daemon's access: `{chown} && {chmod}`";
     }
 
     /// <summary>
-    /// Returns advice, with the command in backticks, that lets this process read some of the owner's own files. It
-    /// changes no owner and touches no other file.
+    /// Suggests a command, in backticks, that lets this process read some of the user's own files. It changes no
+    /// ownership and no other file.
     /// </summary>
     public static string SuggestReadAccess(IReadOnlyList<string> files) => FindDeniedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
-        : Container.IsCurrent ? $"on the host, make them readable for user {FileOwner.CurrentUserId}"
-        : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
+        : Container.IsCurrent ? $"on the host, grant read access to user {FileOwner.CurrentUserId}"
+        : $"grant read access: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
 
     private static string SuggestEntering(string folder) => Container.IsCurrent
         ? $"let user {FileOwner.CurrentUserId} enter {folder}: run `sudo chmod o+x FOLDER` on the host, where FOLDER " +

@@ -65,5 +65,5 @@ public static class FileOwner
     }
 
     private static IOException CreateException(string path) =>
-        new($"the owner of '{path}': {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+        new($"cannot read or change the owner of '{path}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
 }

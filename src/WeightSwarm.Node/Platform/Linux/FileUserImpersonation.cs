@@ -37,10 +37,7 @@ public static class FileUserImpersonation
         }
     }
 
-    /// <summary>
-    /// Gives every thread of a root process a user's rights instead, until the result is disposed of. Does nothing for
-    /// a null user.
-    /// </summary>
+    /// <summary>Switches all threads from root to a user until the result is disposed. Does nothing for null.</summary>
     /// <exception cref="UnauthorizedAccessException">This process may not change its user.</exception>
     public static IDisposable? Become(UnixUser? user)
     {
@@ -62,8 +59,8 @@ public static class FileUserImpersonation
     }
 
     /// <summary>
-    /// Within <see cref="Become"/>, gives this thread root's file permissions back until the result is disposed of.
-    /// Changes nothing otherwise. The work in between must be synchronous.
+    /// Suspends <see cref="Become"/> for this thread's file access until the result is disposed, which must happen on
+    /// the same thread. Has no effect outside <see cref="Become"/>.
     /// </summary>
     internal static IDisposable ReadAsRoot()
     {

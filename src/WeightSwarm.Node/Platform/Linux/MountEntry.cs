@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal sealed partial record MountEntry(string Root, string Point, string Type)
 {
     /// <summary>
-    /// Returns the mount of this process that contains a path, which must be absolute and free of symbolic links, and
-    /// need not exist. The path's own disk is not accessed. Returns null in a chroot that is no mount point.
+    /// Returns the mount that contains a path, without accessing its disk. The path must be absolute and free of
+    /// symbolic links, but need not exist. Returns null if no mount is listed for it, as can happen in a chroot.
     /// </summary>
     public static MountEntry? Find(string path) => Find(path, File.ReadLines("/proc/self/mountinfo"));
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 public static class RealPaths
 {
     /// <summary>Resolves symbolic links in the part of the path that exists, and leaves the rest unchanged.</summary>
-    /// <exception cref="IOException">A link is dangling, or leads through a folder that is closed.</exception>
+    /// <exception cref="IOException">A link is dangling, or leads through an inaccessible folder.</exception>
     public static string Resolve(string path)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// </summary>
 public sealed class ServiceSandbox
 {
-    /// <summary>Name of the subfolder created for the system service inside another user's folder.</summary>
+    /// <summary>Name of the subfolder that the service writes to when a user gives it one of their folders.</summary>
     public const string Subfolder = "weightswarm";
 
     private const int CanRead = 4, CanWrite = 2, NoAccess = 13; // R_OK, W_OK, EACCES
@@ -57,11 +57,10 @@ public sealed class ServiceSandbox
         var isHidden = IsHidden(path);
         if (!isHidden && (!_isService || IsWritable(RealPaths.FindNearestExisting(path)))) return null;
         var problem = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
-            $"the service may not write to '{path}'";
-        var own = FindServiceFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
+            $"the service is not allowed to write to '{path}'";
+        var own = FindServiceFolderAbove(path) is { } folder ? $"use the service's folder {folder}, or " : "";
         return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`, which " +
-            "creates " +
-            "a folder it can write to and prints its path";
+            "creates a folder it can write to and prints its path";
     }
 
     /// <summary>Explains why an absolute path is unfit for permanent data, with a fix; null if it is fit.</summary>
@@ -70,9 +69,9 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Chooses the folder for the daemon to write to: the given absolute path, or its <c>weightswarm</c> subfolder. The
-    /// subfolder must exist and be writable. It is chosen if the path is not writable, or if the daemon is the system
-    /// service and another user owns the path.
+    /// Returns the folder that the daemon should write to for an absolute path. That is the path itself, unless it is
+    /// not writable or, for the system service, belongs to another user. Then its <c>weightswarm</c> subfolder is
+    /// returned, if that exists and is writable.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {

@@ -28,7 +28,7 @@ internal static class SparseFiles
         Libc.Seek(file, offset, SeekHole) is >= 0 and var found ? found
         : Marshal.GetLastPInvokeError() == NoMoreData ? offset : RandomAccess.GetLength(file);
 
-    /// <summary>The offset of a file's first hole, or null. Compression alone does not count.</summary>
+    /// <summary>Returns the offset of a file's first hole; null if it has none, even if it is compressed.</summary>
     public static long? FindHole(string path)
     {
         if (FileMetadata.Read(path) is not { Kind: FileKind.File } stat || stat.AllocatedBytes >= stat.Bytes)

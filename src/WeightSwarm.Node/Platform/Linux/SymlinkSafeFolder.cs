@@ -4,9 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// An open folder in which root can write without being misled by another user's symbolic links. Each access runs with
-/// the permissions of the folder's owner, or, once a user's link has been followed, with those of that user. A process
-/// that is not root always uses its own.
+/// An open folder in which root can write without being redirected by another user's symbolic links. Root accesses it
+/// as the folder's owner or, if the path led through a user's link, as that user. Other processes use their own
+/// permissions.
 /// </summary>
 public sealed class SymlinkSafeFolder : IDisposable
 {
@@ -127,6 +127,6 @@ public sealed class SymlinkSafeFolder : IDisposable
     private UnauthorizedAccessException CreateAccessDenied(string name, UnixUser user, Exception? cause) => new(
         $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"
             + (user.Id == FileOwner.CurrentUserId ? ""
-                : "; root uses the permissions of whoever owns the folder or a symbolic link that leads to it"),
+                : "; root acts as that user, who owns the folder or a symbolic link to it"),
         cause);
 }

@@ -38,7 +38,7 @@ public sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
     /// <summary>Whether this user may traverse a folder. Parent folders are not checked.</summary>
     public bool CanSearch(string realFolder) => HasPermission(realFolder, PosixAcl.Search);
 
-    /// <summary>Whether a file's mode and POSIX ACL give this user all of the <see cref="PosixAcl"/> rights.</summary>
+    /// <summary>Whether a file's mode and ACL give this user all the given <see cref="PosixAcl"/> rights.</summary>
     public bool HasPermission(string realPath, int rights)
     {
         if (Id == 0) return true;

@@ -9,11 +9,11 @@ public enum CommandExitCode
     Usage = 2,
     /// <summary>No such model, folder or node.</summary>
     NotFound = 3,
-    /// <summary>Rejected by policy.</summary>
+    /// <summary>A rule, a permission or the node's current state does not allow the command.</summary>
     Refused = 5,
     /// <summary>Verification failed.</summary>
     VerificationFailed = 6,
-    /// <summary>Incomplete, or timed out.</summary>
+    /// <summary>The command timed out, or some of the data it needs is unavailable.</summary>
     Incomplete = 7,
     /// <summary>Not enough free space.</summary>
     NoSpace = 8,

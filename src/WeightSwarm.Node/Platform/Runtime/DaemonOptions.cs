@@ -37,8 +37,8 @@ public sealed record DaemonOptions
 
     /// <summary>
     /// The loopback address at which this machine reaches the gossip and BitTorrent ports, even while the listen
-    /// interface is down. A daemon bound to one interface derives it from its listen setting, so that daemons on
-    /// different addresses of one machine can use the same ports.
+    /// interface is down. For a daemon bound to one interface, it is a 127.254.x.x address hashed from
+    /// <see cref="ListenText"/>, so that daemons bound to different addresses can use the same ports.
     /// </summary>
     public IPAddress LocalAddress => ListensOnAllAddresses ? IPAddress.Loopback : IsLoopbackOnly ? Listen
         : new IPAddress([127, 254, .. Hash256.Compute(Encoding.UTF8.GetBytes(ListenText)).ToArray().AsSpan(0, 2)]);

@@ -3,7 +3,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>The most files and peer connections that one torrent engine may hold open.</summary>
+/// <summary>The maximum numbers of open files and peer connections for one torrent engine.</summary>
 internal readonly record struct EngineDescriptorLimits(int Files, int Connections);
 
 /// <summary>
@@ -35,9 +35,7 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     private static readonly Lazy<FileDescriptorBudget> _current = new(() => new FileDescriptorBudget(
         OpenFileLimit.Raise(), AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null ? 0 : AssemblyDescriptors));
 
-    /// <summary>
-    /// This process's file descriptor budget. Its first use raises the soft open-file limit to the hard limit.
-    /// </summary>
+    /// <summary>This process's budget. Its first use raises the soft open-file limit to the hard limit.</summary>
     public static FileDescriptorBudget Current => _current.Value;
 
     /// <summary>The lowest open-file limit that is enough for the daemon.</summary>
@@ -77,7 +75,7 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     /// <summary>Maximum number of inotify(7) instances. All of a user's programs share a limit of 128.</summary>
     public int FolderWatchers => Math.Min(GetShare(2), 32);
 
-    /// <summary>Returns the most connections to each enabled LAN port: the model endpoint and the dashboard.</summary>
+    /// <summary>Returns the connection limit for each of the LAN model server and the remote dashboard.</summary>
     public int GetLanConnections(DaemonOptions options) =>
         options is { LanPort: not null, DashboardListen: not null } ? HttpConnections / 2 : HttpConnections;
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>Prepares a listener for a gRPC service.</summary>
+/// <summary>Registers gRPC and a gRPC service with a web server's service container.</summary>
 internal static class GrpcHostingExtensions
 {
     /// <summary>

@@ -4,8 +4,8 @@ using Grpc.Core;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// Gives ASP.NET Core the methods of a gRPC service. Its own binder reads the attributes of every method by reflection,
-/// which takes a tenth of the daemon's startup time; no service here has attributes.
+/// Registers a gRPC service's methods with ASP.NET Core. Replaces the default binder, which spends a tenth of the
+/// daemon's startup time reflecting over method attributes that no service here has.
 /// </summary>
 internal sealed class GrpcServiceBinding(ServerServiceDefinition service) : IServiceMethodProvider<GrpcServiceBinding>
 {

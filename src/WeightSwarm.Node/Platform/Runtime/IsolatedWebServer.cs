@@ -31,7 +31,7 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
     {
     }
 
-    /// <summary>Adds middleware that runs before a route is chosen.</summary>
+    /// <summary>Lets a subclass add middleware that must run before routing, such as authentication.</summary>
     protected virtual void PrepareRouting(WebApplication app)
     {
     }

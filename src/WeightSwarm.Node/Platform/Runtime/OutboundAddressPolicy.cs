@@ -39,8 +39,8 @@ internal sealed record OutboundAddressPolicy(bool Public, bool Private, bool Loo
 
     /// <summary>Derives the permitted address ranges from the daemon's listen address and options.</summary>
     /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
-    /// <param name="drill">Whether the network uses the drill timing profile. The founder chooses that, so it allows
-    /// loopback only for a daemon whose peers are all on this machine.</param>
+    /// <param name="drill">Whether the network uses the test timing profile. That allows loopback origins, but only for
+    /// a daemon that listens on loopback: a remote founder must not be able to enable them.</param>
     /// <param name="allowLocal">Whether the owner allows origins on this machine and in private address ranges.</param>
     public static OutboundAddressPolicy Create(IPAddress listen, bool drill, bool allowLocal)
     {

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Runtime;
 /// <param name="NoProxy">The hosts to reach directly, separated by commas or spaces.</param>
 public sealed record ProxyEnvironmentVariables(string Https, string Http, string NoProxy)
 {
-    /// <summary>No proxy and no exceptions.</summary>
+    /// <summary>Empty settings: no proxies, and no hosts that bypass them.</summary>
     public static ProxyEnvironmentVariables None { get; } = new("", "", "");
 
     /// <summary>Reads HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY. The lower-case names take precedence.</summary>
