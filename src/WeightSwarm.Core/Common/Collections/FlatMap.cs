@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Common.Collections;
 
 /// <summary>
-/// A hash map in flat arrays, for the per-author and per-record state that a node looks up most often. It is not
-/// enumerable, so nothing can depend on its order. The salt is secret, so key authors cannot choose colliding keys.
+/// A compact hash map in flat arrays, for frequent lookups by node id or record id. It is not enumerable, so nothing
+/// can depend on its order. Hashes are mixed with a secret salt, so that peers cannot choose ids that collide.
 /// </summary>
 internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEquatable<TKey>
 {

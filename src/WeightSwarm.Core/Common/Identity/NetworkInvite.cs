@@ -5,9 +5,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Common.Identity;
 
 /// <summary>
-/// The data a new node needs to find a network: its id and the gossip addresses of at most 8 members. The text form is
-/// "wsw1" followed by the base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16,
-/// bytes, big-endian port), and the first four bytes of the SHA-256 of all that, to detect typos.
+/// An invite: the network's id and the gossip addresses of at most 8 members. The text form is "wsw1" followed by the
+/// base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16, bytes, big-endian port),
+/// and the first four bytes of the SHA-256 of all that, to detect typos.
 /// </summary>
 public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint> Addresses)
 {
@@ -18,7 +18,7 @@ public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint>
     {
         problem = text.Contains(InviteTextScanner.Prefix, StringComparison.OrdinalIgnoreCase)
             ? "the invite is incomplete or mistyped; copy all of it again, and put it in quotes if it has several lines"
-            : $"an invite starts with \"{InviteTextScanner.Prefix}\"; copy all of it";
+            : $"no invite was found: an invite starts with \"{InviteTextScanner.Prefix}\"; copy all of it";
         foreach (var body in InviteTextScanner.EnumerateCandidates(text))
         {
             if (!Base32.TryDecode(body, out var bytes)) continue;

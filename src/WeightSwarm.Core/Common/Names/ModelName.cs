@@ -66,12 +66,14 @@ public sealed record ModelName
 
     private static string? ValidatePart(string part)
     {
-        if (part.Length == 0) return "has an empty part";
-        if (part.Length > MaxPartLength) return $"has a part of {part.Length} characters, more than {MaxPartLength}";
+        if (part.Length == 0) return "has nothing on one side of its '/'";
+        if (part.Length > MaxPartLength)
+            return $"has {part.Length} characters on one side of its '/', more than {MaxPartLength}";
         foreach (var c in part)
             if (!char.IsAsciiLetterOrDigit(c) && c is not ('.' or '_' or '-'))
-                return $"has the character U+{(int)c:X4}";
-        if (part[0] is '-' or '.' || part[^1] is '-' or '.') return "has a part that starts or ends with '-' or '.'";
+                return $"has the character U+{(int)c:X4}, which is not allowed";
+        if (part[0] is '-' or '.' || part[^1] is '-' or '.')
+            return "has an organisation or model that starts or ends with '-' or '.'";
         if (part.Contains("--", StringComparison.Ordinal)) return "has '--'";
         return part.Contains("..", StringComparison.Ordinal) ? "has '..'" : null;
     }

@@ -16,7 +16,7 @@ public static class ModelPath
     /// <summary>Maximum number of segments in a path.</summary>
     public const int MaxSegments = 64;
 
-    /// <summary>Returns null if the path is valid, otherwise an error phrase to append to the path.</summary>
+    /// <summary>Returns null if the path is valid, or else a phrase to follow it, such as "is absolute".</summary>
     public static string? Validate(string path)
     {
         if (path.Length == 0) return "is empty";
@@ -36,12 +36,12 @@ public static class ModelPath
     public static string? ValidateSegment(string segment)
     {
         if (segment.Length == 0) return "has an empty segment";
-        if (segment is "." or "..") return $"has the segment '{segment}'";
+        if (segment is "." or "..") return $"has the segment '{segment}', which is not allowed";
         var bytes = 0;
         foreach (var rune in segment.EnumerateRunes())
         {
             if (rune == Rune.ReplacementChar) return "is not plain UTF-8";
-            if (IsForbidden(rune.Value)) return $"has the character U+{rune.Value:X4}";
+            if (IsForbidden(rune.Value)) return $"has the character U+{rune.Value:X4}, which is not allowed";
             bytes += rune.Utf8SequenceLength;
         }
         return bytes > MaxSegmentBytes ? $"has a segment of {bytes} bytes; {MaxSegmentBytes} is the limit" : null;

@@ -2,18 +2,18 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>A network's rules, signed by its founder. The founder and the listed keys may add models.</summary>
+/// <summary>The network rules, signed by the founder: the network's name, its curators and its policy.</summary>
 public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Policy Policy)
 {
     /// <summary>
-    /// Whether the key was allowed to add this model to the catalogue at the given time. The founder always is, and is
-    /// not checked here. Pass the time at which the entry was signed: entries stay valid when the key's permission
-    /// expires, but not when the key is removed from the network rules.
+    /// Whether the key was allowed to add this model to the catalogue at the time the entry was signed. Entries stay
+    /// valid when the key expires, but not when it is removed from the network rules. The founder may always add
+    /// models; callers check that separately.
     /// </summary>
     public bool IsCurator(NodeId key, string model, long unixMs) => FindCurator(key) is { } curator &&
         !curator.IsExpiredAt(unixMs) && model.StartsWith(curator.Scope, StringComparison.Ordinal);
 
-    /// <summary>Returns the curator (a key allowed to add models) with this id, or null.</summary>
+    /// <summary>Returns the curator with this key id, or null.</summary>
     public Curator? FindCurator(NodeId key) => Curators.FirstOrDefault(c => c.Key == key);
 }
 

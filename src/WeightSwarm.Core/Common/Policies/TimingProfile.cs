@@ -3,27 +3,28 @@ namespace WeightSwarm.Core.Common.Policies;
 /// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
 public enum RepairUrgency
 {
-    /// <summary>At most one copy of the model slice is on a recently seen node.</summary>
+    /// <summary>At most one replica is on a recently seen node.</summary>
     U0 = 0,
-    /// <summary>Only two copies, or fewer than a third of the target, are on recently seen nodes.</summary>
+    /// <summary>Only two replicas, or fewer than a third of the target, are on recently seen nodes.</summary>
     U1 = 1,
-    /// <summary>The model slice has fewer copies than its target.</summary>
+    /// <summary>The slice has fewer replicas than its target.</summary>
     U2 = 2,
-    /// <summary>The model slice has enough copies, but they are not spread over failure domains as required.</summary>
+    /// <summary>The slice has enough replicas, but they are not spread over failure domains as required.</summary>
     U3 = 3,
     /// <summary>No repair is needed.</summary>
     None = 4,
 }
 
-/// <summary>The delays before a node starts fetching a missing replica at one urgency level, in milliseconds.</summary>
-/// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
-/// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
-/// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
+/// <summary>The timers for fetching a missing replica at one <see cref="RepairUrgency"/>, in milliseconds.</summary>
+/// <param name="ConfirmMs">How long a replica must be missing before any node fetches it.</param>
+/// <param name="StepMs">Further delay for each candidate node that rendezvous hashing ranks ahead of this one.</param>
+/// <param name="ClaimTtlMs">How long a fetch claim (a node's announcement that it is downloading the slice) stays valid
+/// without progress.</param>
 public readonly record struct ReplicaFetchDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
     /// <summary>
-    /// Maximum time for which a node's announcement that it is fetching a model slice stops others from fetching it.
-    /// The limit keeps faked progress from blocking a repair forever.
+    /// Maximum time for which a fetch claim stops other nodes from fetching the slice, so that faked progress cannot
+    /// block a repair forever.
     /// </summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
 }
@@ -87,7 +88,7 @@ public sealed record TimingProfile
     /// replication priority than all older ones.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
-    /// <summary>Interval between audits of each copy.</summary>
+    /// <summary>Interval between audits of each replica.</summary>
     public required long AuditMs { get; init; }
     /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
     public required long AuditTimeoutMs { get; init; }
@@ -97,18 +98,21 @@ public sealed record TimingProfile
     /// </summary>
     public required long AuditConfirmMs { get; init; }
     /// <summary>
-    /// Interval between audits in which a peer must hash part of a model slice that both nodes store, by a deadline.
+    /// Interval between timed audits, in which a peer has a deadline to hash part of a slice that the auditing node
+    /// also stores.
     /// </summary>
     public required long TimedChallengeMs { get; init; }
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public required long TrashMs { get; init; }
     /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>
     public required long ScrubMs { get; init; }
-    /// <summary>Period after startup during which a node does not judge the state of its peers.</summary>
+    /// <summary>Period after startup during which a node draws no conclusions about its peers' state.</summary>
     public required long StartupQuietMs { get; init; }
-    /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
+    /// <summary>Time offline after which a node, and every replica on it, is considered lost.</summary>
     public required long LostMs { get; init; }
-    /// <summary>How long a newly seen node remains untrusted, in networks whose failure domains are subnets.</summary>
+    /// <summary>
+    /// How long a new node remains untrusted. Applies only with <see cref="FailureDomainRule.Subnet"/>.
+    /// </summary>
     public required long ProbationMs { get; init; }
     /// <summary>Period after joining a network during which a node trusts newly seen peers immediately.</summary>
     public required long SettleMs { get; init; }
@@ -123,21 +127,21 @@ public sealed record TimingProfile
     public required long ReconcileMs { get; init; }
     /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
     public required long ReconcileFarMs { get; init; }
-    /// <summary>Minimum interval between a node's announcements of which parts of a model it stores.</summary>
+    /// <summary>Minimum interval between a node's announcements of which slices of a model it stores.</summary>
     public required long HoldingGapMs { get; init; }
-    /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
+    /// <summary>Initial backoff for a failing download origin; doubles with each failure.</summary>
     public required long OriginRetryMs { get; init; }
-    /// <summary>Maximum backoff for an origin server, unless it requests a longer one.</summary>
+    /// <summary>Maximum backoff for a download origin, unless it requests a longer one.</summary>
     public required long MaxOriginRetryMs { get; init; }
-    /// <summary>Time without data after which a download from a model's source URL counts as stalled.</summary>
+    /// <summary>Time without data after which a transfer from a download origin counts as stalled.</summary>
     public required long OriginStallMs { get; init; }
-    /// <summary>How long a download server is avoided after it sent files that do not match the model.</summary>
+    /// <summary>How long a download origin is avoided after it sent files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
-    /// <summary>Approximate interval between a node's checks that a model is still at its download URL.</summary>
+    /// <summary>Approximate interval between a node's checks that a model is still at its download origin.</summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
-    /// Spacing between different nodes' first checks of a model's download URL: each waits this long times its position
-    /// among the checking nodes. Also the minimum interval between one node's checks.
+    /// Spacing between different nodes' first checks of a download origin: each waits this long times its rank among
+    /// the checking nodes. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
     /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
@@ -152,21 +156,16 @@ public sealed record TimingProfile
     public required long GraftRetryMs { get; init; }
     /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestoreTimeoutMs { get; init; }
-    /// <summary>
-    /// The delays before fetching a missing replica, for the <see cref="RepairUrgency"/> of the same name.
-    /// </summary>
+    /// <summary>The fetch timers for <see cref="RepairUrgency.U0"/>: at most one replica is left.</summary>
     public required ReplicaFetchDelays U0 { get; init; }
-    /// <inheritdoc cref="U0"/>
+    /// <summary>The fetch timers for <see cref="RepairUrgency.U1"/>: few replicas are left.</summary>
     public required ReplicaFetchDelays U1 { get; init; }
-    /// <inheritdoc cref="U0"/>
+    /// <summary>The fetch timers for <see cref="RepairUrgency.U2"/>: the slice is below its target.</summary>
     public required ReplicaFetchDelays U2 { get; init; }
-    /// <inheritdoc cref="U0"/>
+    /// <summary>The fetch timers for <see cref="RepairUrgency.U3"/>: the replicas are badly spread.</summary>
     public required ReplicaFetchDelays U3 { get; init; }
 
-    /// <summary>
-    /// Returns the delays before fetching a replica of the given urgency. <see cref="RepairUrgency.None"/> is treated
-    /// as the lowest urgency, U3.
-    /// </summary>
+    /// <summary>Returns the fetch timers for an urgency; those of U3 for <see cref="RepairUrgency.None"/>.</summary>
     public ReplicaFetchDelays GetAcquireDelays(RepairUrgency urgency) => urgency switch
     {
         RepairUrgency.U0 => U0,

@@ -37,10 +37,7 @@ public static class ByteSize
         return true;
     }
 
-    /// <summary>
-    /// Parses a size such as "350MB" into the unsigned type that the daemon's control API uses. The maximum is still
-    /// 2^63 - 1 bytes.
-    /// </summary>
+    /// <summary>Like <see cref="TryParse"/>, but returns the unsigned type that the control API uses.</summary>
     public static bool TryParseUnsigned(string text, out ulong bytes)
     {
         var parsed = TryParse(text, out var signed);

@@ -3,12 +3,12 @@ using System.Numerics;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>
-/// Rounds the byte counts that a node publishes down to a power of two, or 1.5 times one. Its published record and its
-/// weight in rendezvous hashing then do not change with every block written.
+/// Rounds the disk sizes that a node publishes, so that neither its gossip record nor its weight in rendezvous hashing
+/// changes with every block written.
 /// </summary>
 internal static class SizeQuantiser
 {
-    /// <summary>Rounds a size down to a power of two, or 1.5 times one. Returns 0 for a size of 0 or less.</summary>
+    /// <summary>Rounds down to the nearest 2^n or 1.5 × 2^n (…, 8, 12, 16, 24, …); 0 for a size of 0 or less.</summary>
     public static long Quantise(long bytes)
     {
         if (bytes < 2) return Math.Max(bytes, 0);

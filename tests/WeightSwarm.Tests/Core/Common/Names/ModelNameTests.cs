@@ -21,8 +21,8 @@ public sealed class ModelNameTests
     [InlineData("", "exactly one '/'")]
     [InlineData("gpt2", "exactly one '/'")]
     [InlineData("a/b/c", "exactly one '/'")]
-    [InlineData("/b", "empty part")]
-    [InlineData("a/", "empty part")]
+    [InlineData("/b", "nothing on one side of its '/'")]
+    [InlineData("a/", "nothing on one side of its '/'")]
     [InlineData("a/b c", "U+0020")]
     [InlineData("a/é", "U+00E9")]
     [InlineData("a--b/c", "'--'")]
@@ -43,7 +43,7 @@ public sealed class ModelNameTests
     {
         Assert.NotNull(ModelName.Parse("someone/" + new string('b', 96), out _));
         Assert.Null(ModelName.Parse("a/" + new string('b', 97), out var reason));
-        Assert.Contains("97 characters, more than 96", reason, StringComparison.Ordinal);
+        Assert.Contains("97 characters on one side of its '/', more than 96", reason, StringComparison.Ordinal);
     }
 
     [Fact]
