@@ -16,9 +16,9 @@ public sealed record FileInspectionResult
     public required string Path { get; init; }
     /// <summary>The file's size.</summary>
     public long Bytes { get; init; }
-    /// <summary>The file format that the file was parsed as.</summary>
+    /// <summary>The format that the file was parsed as.</summary>
     public ModelFileKind Kind { get; init; }
-    /// <summary>Tensor totals from the fully parsed header; empty for formats without a tensor header.</summary>
+    /// <summary>The file's tensor, parameter and byte counts; empty if no tensor header was fully parsed.</summary>
     public TensorTotals Tensors { get; init; } = TensorTotals.None;
     /// <summary>The architecture that the file declares, or empty.</summary>
     public string Architecture { get; init; } = "";
@@ -34,7 +34,7 @@ public sealed record FileInspectionResult
     public ImmutableArray<FileSafetyWarning> Hazards { get; init; } = [];
     /// <summary>The file's structural error, or null.</summary>
     public FormatError? Error { get; init; }
-    /// <summary>An informational note, or empty.</summary>
+    /// <summary>Why the file was not fully inspected, as a phrase to follow its path; empty if it was.</summary>
     public string Note { get; init; } = "";
 
     /// <summary>The containing folder with a trailing '/', or empty for the model root.</summary>

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A structural error in a weight file, given by its relative path. The offset is in bytes from the start of the file,
-/// or of the archive member if inside one; it is -1 if the error concerns the entire file.
+/// A structural error in a weight file. <c>File</c> is its relative path. <c>Offset</c> is in bytes from the start of
+/// the file, or of the archive member that has the error; it is -1 if the error concerns the entire file.
 /// </summary>
 public sealed record FormatError(string File, long Offset, string Message)
 {

@@ -17,12 +17,9 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
 
     public ulong Remaining { get; private set; } = count;
     public bool IsDone => Remaining == 0 && _arrays.Count == 0;
-    /// <summary>
-    /// The parse error, or null if there is none. The invalid data starts at the beginning of the most recent input
-    /// buffer.
-    /// </summary>
+    /// <summary>The parse error, or null. It lies at the start of the last input to <see cref="Consume"/>.</summary>
     public string? Error { get; private set; }
-    /// <summary>Number of bytes to skip after those that the last call consumed.</summary>
+    /// <summary>Number of bytes of an unneeded value that the caller must skip after <see cref="Consume"/>.</summary>
     public long BytesToSkip { get; private set; }
     /// <summary>The value of general.alignment, a power of two.</summary>
     public uint Alignment { get; private set; } = 32;
@@ -39,8 +36,8 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
     public string Licence { get; private set; } = "";
 
     /// <summary>
-    /// Parses one pair or some array elements from the start of the window. Returns the bytes consumed, or 0 if more
-    /// are needed. <paramref name="bytesRemaining"/> counts from the cursor to the end of the file.
+    /// Parses the next key-value pair, or the next elements of an array value. Returns the bytes consumed, or 0 if more
+    /// input is needed. <paramref name="bytesRemaining"/> counts from the cursor to the end of the file.
     /// </summary>
     public int Consume(ref ByteCursor cursor, long bytesRemaining)
     {
@@ -132,10 +129,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         return true;
     }
 
-    /// <summary>
-    /// Continues parsing the innermost unfinished array, whose elements are strings or nested arrays. Returns the
-    /// number of bytes consumed.
-    /// </summary>
+    /// <summary>Continues the innermost unfinished array of strings or arrays. Returns the bytes consumed.</summary>
     private int ReadElements(ref ByteCursor cursor, long bytesRemaining)
     {
         var (type, left, depth) = _arrays.Pop();

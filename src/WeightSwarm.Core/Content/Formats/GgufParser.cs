@@ -81,8 +81,8 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
         var cursor = new ByteCursor(window[8..], _bigEndian);
         if (IsDone || !cursor.TryReadSize(IsWide, out var tensors) || !cursor.TryReadSize(IsWide, out var keys))
             return 0;
-        if (tensors > MaxTensors) Fail(8, $"it claims {tensors} tensors; {MaxTensors} is the limit");
-        if (keys > MaxKeys) Fail(8, $"it claims {keys} keys; {MaxKeys} is the limit");
+        if (tensors > MaxTensors) Fail(8, $"the header claims {tensors} tensors; {MaxTensors} is the limit");
+        if (keys > MaxKeys) Fail(8, $"the header claims {keys} keys; {MaxKeys} is the limit");
         (_tensorCount, _keys) = (tensors, new GgufMetadataParser(keys, IsWide));
         return 8 + cursor.Position;
     }

@@ -40,7 +40,7 @@ public static partial class GgufQuantisationSelector
             .ThenByDescending(path => ContainsTag(path, "F16")).ThenBy(path => path, StringComparer.Ordinal)
             .FirstOrDefault();
 
-    /// <summary>Lists a tag for each model among the paths: its quantisation, or else its file name.</summary>
+    /// <summary>Lists the tags for <see cref="Select"/>: each model's quantisation, or else its file name.</summary>
     public static ImmutableArray<string> ListTags(IEnumerable<string> paths) =>
     [
         .. ListModels(paths).Select(model => QuantisationRegex().Match(model.Key) is { Success: true } match

@@ -55,7 +55,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         if (_last is null) return null;
         var start = AlignUp((ulong)headerEnd);
         return start + _last.MinEnd <= (ulong)fileBytes ? null
-            : $"the file is truncated: it ends here, but '{_last.Name}' extends to {start + _last.End}";
+            : $"the file is truncated: tensor '{_last.Name}' extends to offset {start + _last.End}";
     }
 
     private void AddTensor(string name, uint type, long elements, ulong row, ulong offset)
@@ -65,7 +65,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         if (offset > (ulong)fileBytes || bytes > (ulong)fileBytes)
         {
             IsTruncated = true;
-            Fail($"the file is truncated: it ends here, but '{name}' needs {bytes} bytes from data offset {offset}");
+            Fail($"the file is truncated: tensor '{name}' needs {bytes} bytes from data offset {offset}");
         }
         else if (elements / 8 > fileBytes)
             Fail($"'{name}' has {elements} elements, more than fit in a file of {fileBytes} bytes");
@@ -89,8 +89,8 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         if (_last is null) return $"'{name}', the first tensor, starts at data offset {offset} instead of 0";
         if (offset < minEnd) return $"'{name}' starts at data offset {offset}, before the end of '{_last.Name}'";
         return _last.IsSized
-            ? $"'{name}' starts at data offset {offset}, but '{_last.Name}' ends at {_last.End}; ggml rejects such a " +
-                "gap"
+            ? $"'{name}' starts at data offset {offset}, but '{_last.Name}' ends at {_last.End}; "
+                + "ggml rejects such a gap"
             : null;
     }
 

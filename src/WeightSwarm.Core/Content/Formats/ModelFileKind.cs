@@ -70,7 +70,7 @@ public static class ModelFileClassifier
     /// <summary>Whether a zip archive's name shows that it was not written by a machine learning framework.</summary>
     public static bool IsForeignArchive(string path) => !IsPickledName(path) && GetExtension(path).Length > 0;
 
-    /// <summary>Whether the name alone indicates weights or an archive.</summary>
+    /// <summary>Whether a file may contain weights, judging by its extension. Any archive may.</summary>
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>

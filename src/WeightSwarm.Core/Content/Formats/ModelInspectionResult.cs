@@ -18,7 +18,10 @@ public sealed record ModelInspectionResult(
         "tokenizer", "vocab", "embeddings", "lora",
     ];
 
-    /// <summary>Combines all files' results. Excluded paths are checked for signs of unfinished downloads.</summary>
+    /// <summary>
+    /// Combines the results of a model's files. <paramref name="excluded"/> lists the paths that were left out of the
+    /// model; temporary files among them reveal unfinished downloads.
+    /// </summary>
     public static ModelInspectionResult FromFindings(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {
@@ -57,14 +60,13 @@ public sealed record ModelInspectionResult(
     }
 
     /// <summary>
-    /// Counts the missing shards of split models whose files were renamed, so that only their headers give the number
-    /// of shards.
+    /// Counts missing shards from the total in the file headers, for files whose names have no shard number.
     /// </summary>
     private static int CountMissingSplits(IReadOnlyList<FileInspectionResult> files) =>
         files.Where(f => f.Splits > 1 && ShardFileName.Parse(f.Path) is null).GroupBy(f => (f.Folder, f.Splits))
             .Sum(set => (set.Key.Splits - set.Count() % set.Key.Splits) % set.Key.Splits);
 
-    /// <summary>Finds external tensor files that are shorter than the model file that refers to them expects.</summary>
+    /// <summary>Finds external tensor files that end before the last tensor that refers to them.</summary>
     private static IEnumerable<FormatError> FindTruncatedFiles(
         IReadOnlyList<FileInspectionResult> files, List<ExternalFileReference> needed)
     {
@@ -74,7 +76,7 @@ public sealed record ModelInspectionResult(
         foreach (var (path, bytes) in needed)
             if (sizes.TryGetValue(path, out var size) && size < bytes)
                 yield return new FormatError(
-                    path, size, $"the file is truncated: it ends here, but its tensors extend to {bytes}");
+                    path, size, $"the file is truncated: its tensors extend to offset {bytes}");
     }
 
     /// <summary>Collects the safety warnings. External tensor data files are not reported as unrecognised.</summary>
@@ -109,7 +111,7 @@ public sealed record ModelInspectionResult(
         return (name.Length == rest.Length || WeightFileSelector.IsAlternativeFormatFolder(rest)) && !IsSideFile(name);
     }
 
-    /// <summary>Whether the file is an auxiliary one that a trainer or adapter saves next to the weights.</summary>
+    /// <summary>Whether the file only accompanies a model's weights: training state, an adapter, a tokenizer.</summary>
     private static bool IsSideFile(string name) => _sideFiles.Any(
         start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 

@@ -13,7 +13,7 @@ public sealed record ModelWeightMetadata
     public const int MaxMissing = 8;
     /// <summary>Maximum combined size of the missing files' names, in UTF-8 bytes.</summary>
     public const int MaxMissingBytes = 1024;
-    /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
+    /// <summary>The name of the last item in <see cref="Dtypes"/> when it sums the dtypes over the limit.</summary>
     public const string OtherDtypes = "other";
 
     /// <summary>
@@ -30,8 +30,8 @@ public sealed record ModelWeightMetadata
     /// <summary>Number of weight files implied by names and indexes; never less than the number present.</summary>
     public int ShardsExpected { get; init; }
     /// <summary>
-    /// Paths of missing weight files, where the other files' names reveal them. Limited to <see cref="MaxMissing"/>
-    /// paths and <see cref="MaxMissingBytes"/> in total.
+    /// Paths of missing weight files, as far as they are known. Limited to <see cref="MaxMissing"/> paths and
+    /// <see cref="MaxMissingBytes"/> in total.
     /// </summary>
     public ImmutableArray<string> Missing { get; init; } = [];
     /// <summary>Number of weight files that were malformed when the model was added.</summary>

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A 64-bit hash of a name, so that a million names need not be stored. Colliding names are treated as duplicates. That
-/// takes about 2^32 names, or an attacker, who would harm only their own file.
+/// A 64-bit hash of a name in a file header, to detect duplicates without storing a million tensor names. A collision
+/// is reported as a duplicate; it takes about 2^32 names, or an attacker, who would harm only their own file.
 /// </summary>
 internal static class NameHash
 {

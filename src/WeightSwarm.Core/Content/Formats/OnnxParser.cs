@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParser(file, MaxItemBytes)
 {
-    /// <summary>Maximum number of external files tracked.</summary>
+    /// <summary>Maximum length of <see cref="RequiredFiles"/>; further files are ignored.</summary>
     public const int MaxFiles = 10_000;
 
     private const int MaxItemBytes = 1 << 16;
@@ -20,7 +20,7 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
     private string _key = "", _location = "";
     private long _offset, _length;
 
-    /// <summary>The ONNX messages and fields that lead to tensors.</summary>
+    /// <summary>The protobuf messages and fields that can enclose a reference to an external tensor file.</summary>
     private enum OnnxFieldKind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
 
     /// <summary>External tensor files, relative to this file's folder, with their minimum sizes.</summary>
@@ -67,7 +67,7 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
         if (end > _open.Peek().End)
         {
             Fail(end > fileBytes ? fileBytes : Position, end > fileBytes
-                ? $"the file is truncated: it ends here, but one of its fields extends to {end}"
+                ? $"the file is truncated: one of its fields extends to offset {end}"
                 : "it is not valid ONNX: a field extends beyond its enclosing message");
             return 0;
         }

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A control file or partial file left by an unfinished download, given by its relative path.
-/// <paramref name="TargetPath"/> is the finished file's path, or null if the name does not reveal it.
+/// A control file or partial file left by an unfinished download. <paramref name="TargetPath"/> is the finished file's
+/// relative path, or null if the name does not reveal it.
 /// </summary>
 internal sealed record PartialDownloadFile(string? TargetPath)
 {
@@ -33,7 +33,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
         foreach (var suffix in _suffixes)
             if (StripSuffix(name, suffix) is { } target)
                 return new PartialDownloadFile(target.Length == 0 ? null : folder + StripPrefix(target));
-        if (IsNumberedPart(name)) return new PartialDownloadFile(null);
+        if (IsNumberedPart(name)) return new PartialDownloadFile(TargetPath: null);
         if (ParseSyncTempName(name) is { } synced) return new PartialDownloadFile(folder + synced);
         foreach (var suffix in _ambiguousSuffixes)
             if (StripSuffix(name, suffix) is { Length: > 0 } target
@@ -56,8 +56,8 @@ internal sealed record PartialDownloadFile(string? TargetPath)
             if (HuggingFacePartialDownload.IsMatch(path)) continue;
             if (Parse(path, known.Contains) is not { } partial) continue;
             yield return partial.TargetPath is { } target && known.Contains(target)
-                ? FormatError.ForFile(target, $"'{path}' next to it shows that its download has not finished")
-                : FormatError.ForFile(path, "it is left over from an unfinished download");
+                ? FormatError.ForFile(target, $"the download has not finished: '{path}' is still there")
+                : FormatError.ForFile(path, "the file is left over from an unfinished download");
         }
     }
 

@@ -31,9 +31,7 @@ internal static class PickleGlobalsAllowList
         "Level", "Backend", "Kwargs", "Samplers",
     ];
 
-    /// <summary>
-    /// Whether a pickled Python name looks like a training configuration class, or a value type used in one.
-    /// </summary>
+    /// <summary>Whether a global looks like a trainer's settings class, or a date or path type used in one.</summary>
     private static bool IsSetting(string module, string name) =>
         module == "datetime" && name is "timedelta" or "datetime"
         || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"
@@ -75,7 +73,7 @@ internal static class PickleGlobalsAllowList
     private static bool IsTensor(string name) =>
         name.EndsWith("Tensor", StringComparison.Ordinal) && IsElementType(name[..^"Tensor".Length]);
 
-    /// <summary>Whether the name is an element type or a quantisation scheme.</summary>
+    /// <summary>Whether a name in the torch module is a tensor dtype or a quantisation scheme.</summary>
     private static bool IsDtype(string name) => name is "bool" or "bfloat16" or "complex32" or "complex64"
         or "complex128" or "float16" or "float32" or "float64" or "float8_e4m3fn" or "float8_e4m3fnuz" or "float8_e5m2"
         or "float8_e5m2fnuz" or "float8_e8m0fnu" or "float4_e2m1fn_x2" or "qint8" or "qint32" or "quint8" or "quint4x2"

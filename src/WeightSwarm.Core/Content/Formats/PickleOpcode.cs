@@ -7,7 +7,7 @@ internal enum PickleArgumentKind
     /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.GetArgumentSize"/>.</summary>
     Fixed,
     LengthPrefixed,
-    /// <summary>The pickle opcode's argument is one or two lines of text.</summary>
+    /// <summary>One or two lines of text.</summary>
     Lines,
 }
 
@@ -40,8 +40,7 @@ internal static class PickleOpcode
     };
 
     /// <summary>
-    /// Returns the size of a pickle opcode's argument: the bytes of a fixed-size argument or of its length prefix, or
-    /// the number of lines of a text argument.
+    /// Returns the byte count of a fixed argument or length prefix, or the line count of a text argument.
     /// </summary>
     public static int GetArgumentSize(byte opcode) => opcode switch
     {

@@ -45,7 +45,9 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     /// <summary>Whether parsing stopped at raw array data embedded by joblib, leaving the rest unchecked.</summary>
     public bool EndsAtArray => _stack.IsAtArray;
 
-    /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>
+    /// <summary>
+    /// Why the pickle is dangerous to load, as a clause to follow "is a pickle, and"; otherwise null.
+    /// </summary>
     public string? Danger => SuspiciousImports.Length > 0
         ? $"it imports {string.Join(", ", SuspiciousImports.Take(5))}"
             + (SuspiciousImports.Length > 5 ? " and more" : "")
@@ -75,7 +77,10 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         else Fail(Offset, "the pickle ends before its STOP opcode");
     }
 
-    /// <summary>Parses one opcode and returns its length, including the argument except for bytes to skip.</summary>
+    /// <summary>
+    /// Parses one opcode. Returns the bytes consumed, or 0 if more are needed. A long argument is not consumed;
+    /// <paramref name="skip"/> gets its length.
+    /// </summary>
     private int ReadOpcode(ReadOnlySpan<byte> bytes, out long skip)
     {
         skip = 0;
@@ -117,7 +122,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     {
         var end = _opcodeOffset + 1 + _stack.StorageBytes;
         if (end > fileBytes)
-            Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
+            Fail(fileBytes, $"the file is truncated: its tensors extend to offset {end}");
         else Complete();
     }
 
@@ -210,7 +215,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private void OnMemoOpcode(byte opcode, ReadOnlySpan<byte> line)
     {
         if (!uint.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
-            _stack.FailAnalysis("its memo has a non-numeric index");
+            _stack.FailAnalysis("it has a GET or PUT opcode with a non-numeric index");
         if (opcode == PickleOpcode.Put) _stack.Put(index);
         else _stack.Get(index);
     }

@@ -143,7 +143,7 @@ internal sealed class PickleStackSimulator
         }
         else
         {
-            FailAnalysis("it imports something whose name cannot be determined");
+            FailAnalysis("it imports a Python object whose name cannot be determined");
             HasImport |= IsText(module) && IsText(name);
             Replace(2);
         }
@@ -203,7 +203,7 @@ internal sealed class PickleStackSimulator
     private void Mark()
     {
         if (_marks.Count < MaxStackDepth) _marks.Push(_stack.Count);
-        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"it has more than {MaxStackDepth} marks"));
+        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"it nests over {MaxStackDepth} MARK opcodes"));
     }
 
     private void Pop()
@@ -223,6 +223,6 @@ internal sealed class PickleStackSimulator
     private void PopMark()
     {
         if (_marks.TryPop(out var height)) _stack.RemoveRange(height, _stack.Count - height);
-        else FailAnalysis("it pops a mark that is not on its stack");
+        else FailAnalysis("it has an opcode that lacks its preceding MARK opcode");
     }
 }

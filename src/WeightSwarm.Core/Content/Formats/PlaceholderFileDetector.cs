@@ -101,8 +101,8 @@ public static class PlaceholderFileDetector
     }
 
     /// <summary>
-    /// Matches emulated symbolic links (Samba's XSym, Cygwin, Windows Services for Unix) and the plain path into a
-    /// Hugging Face cache that zip archives and some copy tools leave.
+    /// Matches symbolic links stored as files: those of Samba (XSym), Cygwin and Windows Services for Unix, and the
+    /// text "../…/blobs/HASH", which zip and some copy tools write for a link in a Hugging Face cache.
     /// </summary>
     private static bool IsLink(ReadOnlySpan<byte> head)
     {

@@ -2,7 +2,8 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// The immutable "quantization_config" of a model's config.json. Used to count parameters as Hugging Face does
-/// (huggingface.js, parse-safetensors-metadata.ts): several per packed element, and none for scales and lookup tables.
+/// (huggingface.js, parse-safetensors-metadata.ts): a packed integer counts as several parameters, and scales and
+/// lookup tables do not count.
 /// </summary>
 public sealed record QuantisationConfig
 {
@@ -20,7 +21,9 @@ public sealed record QuantisationConfig
     public bool IsIn4Bit { get; init; }
     /// <summary>The "format" of compressed-tensors, such as pack-quantized.</summary>
     public string Format { get; init; } = "";
-    /// <summary>The "expert_dtype", set when experts are packed more tightly than other weights.</summary>
+    /// <summary>
+    /// The "expert_dtype" of a mixture-of-experts model's expert weights, such as fp4; empty if absent.
+    /// </summary>
     public string ExpertDtype { get; init; } = "";
 
     /// <summary>Counts a tensor's parameters from its name, safetensors dtype and stored element count.</summary>

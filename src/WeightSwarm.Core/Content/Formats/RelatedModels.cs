@@ -9,9 +9,9 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 {
-    /// <summary>Maximum length of a component label, in characters.</summary>
+    /// <summary>Maximum length of a label in <see cref="Parts"/>, in characters.</summary>
     public const int MaxPartLength = 32;
-    /// <summary>Maximum number of components (such as "tokenizer") listed for one required model.</summary>
+    /// <summary>Maximum number of labels in <see cref="Parts"/>.</summary>
     public const int MaxParts = 8;
 
     internal static bool IsValidPart(string text) =>
@@ -27,14 +27,12 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, Immutab
     /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);
 
-    /// <summary>
-    /// Maximum length of each list: the required models, and the models that this one was derived from.
-    /// </summary>
+    /// <summary>Maximum number of models in each of the two lists.</summary>
     public const int MaxModels = 8;
     /// <summary>Maximum combined length of all names and labels, in characters.</summary>
     public const int MaxCharacters = 1024;
 
-    /// <summary>Creates the list, keeping as many models as fit and skipping invalid names or labels.</summary>
+    /// <summary>Creates the lists, dropping invalid names and labels, and any models over the size limits.</summary>
     public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;

@@ -45,14 +45,14 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
     /// <inheritdoc/>
     protected override void OnEndOfFile() => Fail(Offset, _jsonEnd == 0
         ? $"the file ends after {Offset} bytes; a safetensors file starts with an 8-byte header length"
-        : $"the file ends within its header, which should extend to {_jsonEnd}");
+        : $"the file ends within its header, which should extend to offset {_jsonEnd}");
 
     private int ReadHeaderLength(ReadOnlySpan<byte> window)
     {
         if (window.Length < 9) return 0;
         var length = BinaryPrimitives.ReadUInt64LittleEndian(window);
         if (length is < 2 or > MaxHeaderBytes)
-            Fail(0, $"the header claims {length} bytes; it must have 2 to {MaxHeaderBytes}");
+            Fail(0, $"the header claims {length} bytes; it must be 2 to {MaxHeaderBytes} bytes long");
         else if (length > (ulong)(fileBytes - 8))
             Fail(0, $"the header claims {length} bytes, but only {fileBytes - 8} remain in the file");
         else if (window[8] != '{')
@@ -165,7 +165,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
         }
         var end = (UInt128)_jsonEnd + (ulong)_layout.End;
         if (end > (ulong)fileBytes)
-            Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
+            Fail(fileBytes, $"the file is truncated: its tensors extend to offset {end}");
         else if (end < (ulong)fileBytes)
             Fail((long)end, $"{(ulong)fileBytes - end} bytes follow the last tensor");
         Totals = _tally.ToTotals();

@@ -12,7 +12,7 @@ internal struct SafetensorsTensorEntry
     /// <summary>The abbreviated name, for error messages.</summary>
     public string Name { get; init; } = "";
     public string FullName { get; init; } = "";
-    /// <summary>Hash of the full name.</summary>
+    /// <summary>Hash of <see cref="FullName"/>, for detecting duplicates.</summary>
     public ulong Hash { get; init; }
     /// <summary>File offset of the name.</summary>
     public long NameOffset { get; init; }
@@ -57,7 +57,7 @@ internal struct SafetensorsTensorEntry
     }
 }
 
-/// <summary>The byte ranges of a file's tensors. Uses 32 bytes of memory per tensor.</summary>
+/// <summary>Checks a safetensors file for duplicate tensor names, gaps and overlaps, in 32 bytes per tensor.</summary>
 internal sealed class TensorRangeValidator
 {
     private readonly List<TensorRange> _ranges = [];
@@ -73,10 +73,7 @@ internal sealed class TensorRangeValidator
         End = Math.Max(End, tensor.End);
     }
 
-    /// <summary>
-    /// Checks that tensor names are unique, and that the tensors' byte ranges have no gaps or overlaps. Returns an
-    /// error or null.
-    /// </summary>
+    /// <summary>Returns the first error and the file offset of the tensor's name, or null.</summary>
     public string? Validate(out long at)
     {
         at = 0;
@@ -85,7 +82,7 @@ internal sealed class TensorRangeValidator
         {
             if (_ranges[i].Name != _ranges[i - 1].Name) continue;
             at = _ranges[i].NameOffset;
-            return $"the tensor named here has the same name as the one at {_ranges[i - 1].NameOffset}";
+            return $"this tensor has the same name as the one at offset {_ranges[i - 1].NameOffset}";
         }
         _ranges.Sort((a, b) => a.Start != b.Start ? a.Start.CompareTo(b.Start)
             : a.End != b.End ? a.End.CompareTo(b.End) : a.NameOffset.CompareTo(b.NameOffset));
@@ -94,9 +91,9 @@ internal sealed class TensorRangeValidator
         {
             at = range.NameOffset;
             if (range.Start > covered)
-                return $"no tensor covers data bytes {covered} to {range.Start}; the one named here follows the gap";
+                return $"no tensor covers data bytes {covered} to {range.Start}, just before this tensor";
             if (range.Start < covered)
-                return $"the tensor named here starts at data offset {range.Start}, inside one that ends at {covered}";
+                return $"this tensor starts at data offset {range.Start}, inside one that ends at {covered}";
             covered = range.End;
         }
         return null;

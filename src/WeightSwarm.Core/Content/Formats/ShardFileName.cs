@@ -1,10 +1,10 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A shard's file name: PREFIX-00001-of-00003.EXT. Each number has five or six digits, and their widths may differ
-/// (model-00001-of-000163.safetensors); <paramref name="Width"/> is that of the first. The stem is the folder and
-/// prefix, ending in '-' or '_'. The extension includes its dot and any variant (.fp16.safetensors), and is absent for
-/// TensorFlow variables (x.data-00000-of-00001).
+/// A weight shard's file name: PREFIX-00001-of-00003.EXT. Each number has five or six digits, and their widths may
+/// differ (model-00001-of-000163.safetensors); <paramref name="Width"/> is that of the first. The stem is the folder
+/// and prefix, ending in '-' or '_'. The extension includes its dot and any variant (.fp16.safetensors), and is absent
+/// for TensorFlow variables (x.data-00000-of-00001).
 /// </summary>
 public sealed record ShardFileName(string Stem, int Number, int Total, string Extension, int Width, string TotalText)
 {
@@ -32,7 +32,7 @@ public sealed record ShardFileName(string Stem, int Number, int Total, string Ex
     /// <summary>A key shared by all shards of one set.</summary>
     public string SetKey => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
 
-    /// <summary>Whether this naming scheme always numbers shards from 0, whichever shards are present.</summary>
+    /// <summary>Whether this is a TensorFlow variables shard, whose numbering always starts at 0.</summary>
     public bool StartsWithZero => Stem.EndsWith(TensorFlowMarker, StringComparison.Ordinal);
 
     /// <summary>Returns the path of another shard in the same set.</summary>

@@ -29,7 +29,7 @@ internal sealed record SplitFilePartName(
         new("^(.+)([.])([0-9]{2,4}|a[a-z]{1,2})()()$", Options),
     ];
 
-    /// <summary>A key shared by all parts of one file.</summary>
+    /// <summary>The path with '*' in place of the number, for grouping the parts of one file.</summary>
     public string SetKey => $"{OriginalPath}{Separator}*{Suffix}";
 
     /// <summary>Parses the path of a part of a split weight file. Returns null for any other path.</summary>

@@ -20,9 +20,7 @@ public abstract class StreamingFileParser(string file, int maxItemBytes, long st
     /// <summary>File offset of the next byte to feed.</summary>
     public long Offset => Position + _bufferedCount;
 
-    /// <summary>
-    /// File offset of the first unparsed byte, where the data passed to <see cref="Consume"/> starts.
-    /// </summary>
+    /// <summary>File offset of the first unparsed byte, where the input to <see cref="Consume"/> starts.</summary>
     protected long Position { get; private set; } = start;
 
     /// <summary>Supplies the bytes at <see cref="Offset"/>. Does nothing once parsing is done.</summary>
@@ -59,8 +57,7 @@ public abstract class StreamingFileParser(string file, int maxItemBytes, long st
     protected virtual void OnEndOfFile() => Fail(Offset, "the file ends within its header");
 
     /// <summary>
-    /// Skips the given number of bytes beyond those that the current <see cref="Consume"/> call consumes. They need not
-    /// have been fed yet.
+    /// Makes the parser jump ahead after the current <see cref="Consume"/> call, even past the input received so far.
     /// </summary>
     protected void Skip(long bytes) => _skip = bytes;
 
@@ -114,6 +111,6 @@ public abstract class StreamingFileParser(string file, int maxItemBytes, long st
     private void OnBufferChanged()
     {
         _retryAt = _bufferedCount == 0 ? 0 : 2 * _bufferedCount;
-        if (_bufferedCount > maxItemBytes) Fail(Position, $"one value is longer than {maxItemBytes} bytes");
+        if (_bufferedCount > maxItemBytes) Fail(Position, $"a value in the file is longer than {maxItemBytes} bytes");
     }
 }

@@ -32,7 +32,7 @@ internal sealed record TorchStorageReference(string Key, long Bytes)
     };
 }
 
-/// <summary>The tensor data buffers of one file, each counted once even if tensors share it.</summary>
+/// <summary>Sums the sizes of a torch file's storages, counting each once even if tensors share it.</summary>
 internal sealed class TorchStorageTotals
 {
     private const int CountBytes = 8;

@@ -42,8 +42,8 @@ public sealed class WeightShardIndexParser(string file) : JsonChunkParser(file)
     /// <inheritdoc/>
     protected override void OnEndOfFile()
     {
-        if (!_complete) Fail(Offset, "the file ends within its JSON");
-        else if (!_hasWeightMap) Fail(Offset, "it has no 'weight_map'");
+        if (!_complete) Fail(Offset, "the file is truncated: its JSON is incomplete");
+        else if (!_hasWeightMap) Fail(Offset, "the index has no 'weight_map'");
         else Shards =
         [
             .. _shards.Select(s => new WeightShardIndexEntry(s.File, s.Tensors))
@@ -85,7 +85,7 @@ public sealed class WeightShardIndexParser(string file) : JsonChunkParser(file)
     private bool TryAddShard(ReadOnlySpan<byte> name, long at)
     {
         var text = name.Length <= ModelPath.MaxPathBytes ? Encoding.UTF8.GetString(name) : Abbreviate(name);
-        if (_shards.Count == MaxShards) Fail(at, $"it lists more than {MaxShards} files");
+        if (_shards.Count == MaxShards) Fail(at, $"the index lists more than {MaxShards} files");
         else if (ModelPath.Validate(text) is { } error) Fail(at, $"the listed file '{Abbreviate(name)}' {error}");
         else _shards.Add((text, 0));
         return !IsDone;

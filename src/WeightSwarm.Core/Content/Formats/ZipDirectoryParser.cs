@@ -90,7 +90,7 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end)
     }
 
     /// <summary>
-    /// Reads the zip64 extra field, which lists in order the values that the header has as 0xFFFFFFFF.
+    /// Reads the zip64 extra field, which lists in order the values that are 0xFFFFFFFF in the header.
     /// </summary>
     private static void ApplyZip64Field(
         ReadOnlySpan<byte> extra, ref ulong uncompressed, ref ulong stored, ref ulong offset)

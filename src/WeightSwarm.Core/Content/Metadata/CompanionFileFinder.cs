@@ -4,7 +4,9 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Finds the files of a repository that belong with a selection of its weights.</summary>
+/// <summary>
+/// Finds the files to keep when only some of a repository's weights are selected, such as its licence.
+/// </summary>
 public static partial class CompanionFileFinder
 {
     // Ollama reads these from a GGUF repository.

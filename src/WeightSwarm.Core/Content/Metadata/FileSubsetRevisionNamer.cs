@@ -8,8 +8,7 @@ public static class FileSubsetRevisionNamer
     private const int TagLength = 8;
 
     /// <summary>
-    /// Returns the revision name: the commit hash (40 hexadecimal digits), '+' and a tag that depends only on the set
-    /// of paths, in any order.
+    /// Returns COMMIT+SUFFIX, where the suffix is 8 hexadecimal digits of a hash of the sorted paths.
     /// </summary>
     public static string GetRevision(string commit, IEnumerable<string> paths)
     {

@@ -23,7 +23,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
 
     private const string Fence = "---";
 
-    /// <summary>Parses a card in UTF-8, UTF-16 or a legacy code page. Returns null without front matter.</summary>
+    /// <summary>Parses a card in UTF-8, UTF-16 or a legacy code page. Returns null if it has no front matter.</summary>
     public static ModelCard? Read(ReadOnlySpan<byte> start)
     {
         var lines = Decode(start).ReplaceLineEndings("\n").Split('\n');
@@ -65,7 +65,6 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
         return colon > 0 && line[..colon].TrimEnd().Trim('"', '\'').Equals(key, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Strips quotes and any trailing comment from a scalar.</summary>
     private static string ParseScalar(string text)
     {
         text = text.Trim();

@@ -14,7 +14,7 @@ public sealed class ModelFileFilter
     /// <summary>Maximum number of include patterns, and of exclude patterns.</summary>
     public const int MaxPatterns = 64;
 
-    /// <summary>The filter with no patterns.</summary>
+    /// <summary>The filter that accepts everything except junk and secrets.</summary>
     public static readonly ModelFileFilter Default = new([], []);
 
     private readonly ImmutableArray<FileGlob> _included;
@@ -63,7 +63,10 @@ public sealed class ModelFileFilter
     public bool IsExcluded(string path) =>
         !_excluded.IsEmpty && GetPathAndParents(path).Any(part => _excluded.Any(glob => glob.Matches(part)));
 
-    /// <summary>Whether an include pattern matches the path, or a parent folder that is skipped by default.</summary>
+    /// <summary>
+    /// Whether an include pattern matches the path itself or one of its parent folders. A parent counts only if it
+    /// would otherwise be skipped.
+    /// </summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
         (part == path || IsSkippedByDefault(part))
         && _included.Any(glob => glob.Matches(part) && SatisfiesDotfileRule(glob, part)));

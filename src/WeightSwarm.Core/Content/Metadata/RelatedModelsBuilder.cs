@@ -9,16 +9,18 @@ internal sealed class RelatedModelsBuilder(string self)
     private readonly List<(string Model, string Part)> _needed = [];
     private readonly List<string> _madeFrom = [];
 
-    /// <summary>Whether a required model already supplies the named component of this model.</summary>
+    /// <summary>Whether a required model is recorded for a component, such as "tokenizer".</summary>
     public bool HasPart(string part) => _needed.Exists(item => item.Part == part);
 
-    /// <summary>Records that a component of this model comes from another model, if the text is a model name.</summary>
+    /// <summary>Records the model that supplies a component, unless <paramref name="text"/> names no model.</summary>
     public void AddRequired(string text, string part)
     {
         if (HuggingFaceNameParser.Parse(text) is { } model) _needed.Add((model, part));
     }
 
-    /// <summary>Records a model that this one was derived from, if the text names one.</summary>
+    /// <summary>
+    /// Records a model that this one was derived from, unless <paramref name="text"/> names no model.
+    /// </summary>
     public void AddDerivedFrom(string text)
     {
         if (HuggingFaceNameParser.Parse(text) is { } model) _madeFrom.Add(model);

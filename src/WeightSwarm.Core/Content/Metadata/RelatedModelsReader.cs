@@ -43,7 +43,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     private bool _isAddOn;
     private bool _isCausal;
 
-    /// <summary>The config files to read, shallowest first.</summary>
+    /// <summary>The config files that may name other models, those nearest the model's root first.</summary>
     public IEnumerable<string> ConfigPaths =>
         paths.Where(path => path == Pipeline || _configNames.Contains(ModelPath.GetFileName(path)))
         .OrderBy(path => path.Count(c => c == '/')).ThenBy(path => path, StringComparer.Ordinal).Take(MaxFiles);
@@ -84,7 +84,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         }
     }
 
-    /// <summary>Reads a parsed GGUF header.</summary>
+    /// <summary>Records the base models that a GGUF header names.</summary>
     public void Read(GgufParser header)
     {
         _isAddOn |= header.IsAdapter;
@@ -93,7 +93,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
             else _builder.AddDerivedFrom(model);
     }
 
-    /// <summary>Combines everything read with the model card, if there is one.</summary>
+    /// <summary>Returns the related models from the files read so far and from the model card, if any.</summary>
     public RelatedModels Build(ModelCard? card)
     {
         var bases = card?.BaseModels ?? [];

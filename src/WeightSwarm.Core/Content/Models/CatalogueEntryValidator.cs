@@ -22,7 +22,7 @@ public static class CatalogueEntryValidator
                 $"has {entry.Files} and {entry.Bytes}";
         return SliceLayout.Fits(metainfo, entry.PiecesPerSlice, entry.SliceLeaves)
             ? null
-            : $"the catalogue entry's slices of {entry.PiecesPerSlice} pieces do not fit the files of the .torrent";
+            : $"the catalogue's part sizes ({entry.PiecesPerSlice} pieces per part) do not match the .torrent's files";
     }
 
     /// <summary>Describes how the manifest differs from the entry or .torrent, or returns null if it matches.</summary>

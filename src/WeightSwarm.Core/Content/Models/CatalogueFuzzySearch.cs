@@ -32,8 +32,8 @@ internal static class CatalogueFuzzySearch
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
     /// <summary>
-    /// Returns the catalogue entries that match a name, commit, info-hash, magnet link or address in the most specific
-    /// way, and how they matched; empty if none match.
+    /// Finds entries by name, commit, info-hash, magnet link or URL. Tries each <see cref="CatalogueMatchKind"/> in
+    /// order, and returns the matches of the first kind that has any.
     /// </summary>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out CatalogueMatchKind by)
     {

@@ -10,9 +10,6 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record CatalogueProposal(
     NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)
 {
-    /// <summary>
-    /// Maximum number of models that one node may propose for the catalogue at a time. If it proposes more, only the
-    /// newest are considered.
-    /// </summary>
+    /// <summary>Maximum number of open proposals per node; beyond that, only the newest are considered.</summary>
     public const int MaxPerProposer = 16;
 }

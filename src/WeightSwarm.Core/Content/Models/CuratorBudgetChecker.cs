@@ -8,9 +8,8 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
-    /// Whether this entry is a model withdrawal that the network's founder re-signed when its author lost the right to
-    /// edit the catalogue. The founder's own withdrawals override other authors' entries for the model; this one does
-    /// not.
+    /// Whether this is a withdrawal that the founder took over from a removed curator. Unlike the founder's own
+    /// withdrawals, it does not override other curators' entries for the model.
     /// </summary>
     public bool IsInherited { get; init; }
 }

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// Whether a model is still available at its download URL. The values are sent on the wire; higher is more severe.
+/// The state of a model at its download origin. The values are sent on the wire; higher is more severe.
 /// </summary>
 public enum DownloadOriginState
 {
     /// <summary>Not checked yet.</summary>
     Unknown = 0,
-    /// <summary>The same weights are publicly available.</summary>
+    /// <summary>The origin still has the catalogued weights, with no new access restriction.</summary>
     There = 1,
     /// <summary>The server gave no conclusive response.</summary>
     Unreachable = 2,
@@ -15,7 +15,7 @@ public enum DownloadOriginState
     Moved = 3,
     /// <summary>The licence has changed.</summary>
     LicenceChanged = 4,
-    /// <summary>The name now refers to different weights.</summary>
+    /// <summary>The origin has different weights under the model's name.</summary>
     Replaced = 5,
     /// <summary>Access requires accepting terms or logging in.</summary>
     Gated = 6,

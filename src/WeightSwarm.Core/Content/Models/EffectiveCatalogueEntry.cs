@@ -4,17 +4,17 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>The catalogue entry that applies to a model when several authors may have published one.</summary>
-/// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
-/// count.</param>
+/// <param name="Entry">The founder's entry if there is one. Otherwise that of the smallest key, with the highest
+/// replica target that any curator requests.</param>
 /// <param name="Author">The author of that entry.</param>
 /// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
 /// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
 internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
-    /// Selects the catalogue entry that applies to a model; null if all are withdrawn or exceed their authors' size
-    /// quotas. The network founder's entry or withdrawal overrides all others. Other authors can withdraw only their
-    /// own entries. Their aliases for the model are merged, keeping only names that each author is allowed to use.
+    /// Selects the entry that applies to a model; null if all are withdrawn or over budget. The founder's entry or
+    /// withdrawal overrides all others. Curators can withdraw only their own entries. Without a founder's entry, the
+    /// curators' aliases are merged, each limited to its curator's scope.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetChecker curation,

@@ -13,7 +13,8 @@ public sealed record Entry
     /// <summary>The model's Git commit id, or a revision name derived from its content.</summary>
     public required string Revision { get; init; }
     /// <summary>
-    /// Whether the model includes every file of its Git commit or only some, as declared when it was added.
+    /// For a model that came from a Git commit, whether it has all of the commit's files, as declared when it was
+    /// added.
     /// </summary>
     public GitCommitFileCoverage Extent { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
@@ -45,8 +46,8 @@ public sealed record Entry
     /// <summary>Where the model came from, as text or a URI; may be empty.</summary>
     public string Source { get; init; } = "";
     /// <summary>
-    /// The base URL from which the files can be downloaded, as given when the model was added; may be empty. See
-    /// <see cref="Models.WebSeedUrl"/>. Its data is always verified, and never counts as a copy.
+    /// The download origin: the base URL of the files, as given when the model was added; may be empty. See
+    /// <see cref="Models.WebSeedUrl"/>.
     /// </summary>
     public string Origin { get; init; } = "";
     /// <summary>
@@ -54,11 +55,11 @@ public sealed record Entry
     /// <see cref="Provenance.GitCommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }
-    /// <summary>Target number of copies; 0 means the network's default.</summary>
+    /// <summary>Target number of replicas; 0 means the network's default.</summary>
     public int Copies { get; init; }
     /// <summary>False once a curator (a key allowed to add models) has withdrawn the model.</summary>
     public bool Active { get; init; } = true;
-    /// <summary>The size of each model slice's file data, in 16 KiB Merkle leaves, rounded up.</summary>
+    /// <summary>The size of each slice without padding, in units of 16 KiB (one Merkle leaf), rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
     public ModelWeightMetadata? Facts { get; init; }
@@ -66,16 +67,16 @@ public sealed record Entry
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;
 
-    /// <summary>Returns a model slice's size on disk in bytes, rounded up to a multiple of 16 KiB.</summary>
+    /// <summary>Returns a slice's size on disk in bytes, rounded up to a multiple of 16 KiB.</summary>
     public long GetSliceBytes(int slice) => (long)SliceLeaves[slice] << 14;
 
-    /// <summary>Returns a model slice's first torrent piece and its number of pieces.</summary>
+    /// <summary>Returns a slice's first torrent piece and its number of pieces.</summary>
     public (int First, int Count) GetPieceRange(int slice)
     {
         var first = slice * PiecesPerSlice;
         return (first, Math.Min(PiecesPerSlice, Pieces - first));
     }
 
-    /// <summary>Returns the index of the model slice that contains a torrent piece.</summary>
+    /// <summary>Returns the index of the slice that contains a torrent piece.</summary>
     public int GetSliceIndex(int piece) => piece / PiecesPerSlice;
 }

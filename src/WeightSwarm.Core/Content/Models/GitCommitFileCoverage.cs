@@ -5,7 +5,10 @@ public enum GitCommitFileCoverage
 {
     /// <summary>Not recorded: the revision is not a Git commit, or version 0.1 wrote the catalogue entry.</summary>
     Unknown,
-    /// <summary>Every file of the commit, except junk and secrets.</summary>
+    /// <summary>
+    /// Every file of the commit, except those that <see cref="Metadata.SkippedFileNames"/> lists or that contain
+    /// secrets.
+    /// </summary>
     Commit,
     /// <summary>Some of the commit's files.</summary>
     Selection,

@@ -97,7 +97,7 @@ internal sealed class LicenceExpression
         return isValid;
     }
 
-    /// <summary>Whether every operator has two operands and exactly one result remains.</summary>
+    /// <summary>Whether the terms form exactly one expression in reverse Polish notation.</summary>
     private static bool IsWellFormed(List<string> terms)
     {
         var depth = 0;

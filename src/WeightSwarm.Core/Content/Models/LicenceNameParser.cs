@@ -10,9 +10,8 @@ namespace WeightSwarm.Core.Content.Models;
 public static partial class LicenceNameParser
 {
     /// <summary>
-    /// Maps Hugging Face licence identifiers to those used here, where they are in neither SPDX nor
-    /// <see cref="SpdxLicenceList.WeightLicences"/>. A licence family such as "bsd" becomes "LicenseRef-bsd", because
-    /// the exact licence is unknown.
+    /// NAME=IDENTIFIER pairs for the Hugging Face licence names that <see cref="SpdxLicenceList"/> lacks. A licence
+    /// family such as "bsd" becomes "LicenseRef-bsd", because the exact licence is unknown.
     /// </summary>
     private const string HubAliases =
         """

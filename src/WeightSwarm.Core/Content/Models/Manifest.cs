@@ -131,7 +131,7 @@ public sealed class Manifest
     {
         if (ModelPath.Validate(file.Path) is { } error) return $"the path '{file.Path}' {error}";
         if (files.Count > 0 && ModelPath.Compare(files[^1].Path, file.Path) >= 0)
-            return $"'{file.Path}' is not in ascending path order";
+            return $"its files are not in ascending path order at '{file.Path}'";
         if (paths.Add(file.Path) is { } collision) return $"the path {collision}";
         if (file.Bytes > long.MaxValue / (2 * Metainfo.MaxFiles))
             return $"'{file.Path}' is too large at {file.Bytes} bytes";

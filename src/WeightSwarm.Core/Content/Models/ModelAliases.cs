@@ -34,8 +34,8 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
     public static ModelAliases None { get; } = new([], []);
 
     /// <summary>
-    /// Creates aliases from untrusted input, given in order of importance. Drops invalid names, duplicates and whatever
-    /// exceeds the size limits. The "main" branch is placed second unless it is already first.
+    /// Creates aliases from untrusted input, most important first. Drops invalid names, duplicates and whatever exceeds
+    /// the size limits. The first reference and "main" come first, so that they are the last to be dropped.
     /// </summary>
     public static ModelAliases Create(IEnumerable<GitRef> refs, IEnumerable<string> names)
     {

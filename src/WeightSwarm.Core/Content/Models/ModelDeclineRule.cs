@@ -47,6 +47,8 @@ public sealed record ModelDeclineRule
         return string.Join(" and ", parts);
     }
 
-    /// <summary>Describes the conditions and the reason: "licence CC-BY-NC-*: no such weights here".</summary>
+    /// <summary>
+    /// Returns <see cref="Describe"/>, followed by a colon and the <see cref="Reason"/> if there is one.
+    /// </summary>
     public string DescribeWithReason() => Reason.Length == 0 ? Describe() : $"{Describe()}: {Reason}";
 }

@@ -19,7 +19,7 @@ public sealed class ModelDeclineRuleSet
     /// <summary>The empty rule set.</summary>
     public static ModelDeclineRuleSet None { get; } = new([]);
 
-    /// <summary>The rules.</summary>
+    /// <summary>The rules, in evaluation order.</summary>
     public ImmutableArray<ModelDeclineRule> Rules { get; }
 
     /// <summary>Whether there are no rules.</summary>
@@ -48,7 +48,7 @@ public sealed class ModelDeclineRuleSet
     }
 }
 
-/// <summary>The model properties that decline rules test, computed once.</summary>
+/// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
 public sealed class DeclineRuleInput
 {
     /// <summary>Reads the properties from a catalogue entry.</summary>

@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// A user's reference to a model: ORG/MODEL or MODEL, optionally with @REVISION; a page or repository address such as
 /// https://huggingface.co/ORG/MODEL/tree/main or git@hf.co:ORG/MODEL; or a cache folder name, models--ORG--MODEL.
 /// </summary>
-/// <param name="Name">ORG/MODEL or one of its parts, as written.</param>
+/// <param name="Name">The name as written: ORG/MODEL, or a single word without the '/'.</param>
 /// <param name="Revision">The revision, or empty if none is given.</param>
 public sealed record ModelReference(string Name, string Revision)
 {

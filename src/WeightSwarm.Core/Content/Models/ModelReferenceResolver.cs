@@ -63,10 +63,7 @@ public static class ModelReferenceResolver
             || ModelName.IsCommit(commit) && entry.Model == one.Model && entry.Revision.Split('+')[0] == commit)];
     }
 
-    /// <summary>
-    /// Removes catalogue entries that contain only some files of a Git commit, if another entry contains that whole
-    /// commit.
-    /// </summary>
+    /// <summary>Removes entries with only some files of a Git commit, if another entry has the whole commit.</summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Extent != GitCommitFileCoverage.Commit
         && found.Any(complete => complete.Extent == GitCommitFileCoverage.Commit && complete.Model == entry.Model
@@ -96,8 +93,8 @@ public static class ModelReferenceResolver
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 
     /// <summary>
-    /// Labels catalogue entries so they can be told apart: by NAME@REVISION, or by info-hash prefix where several share
-    /// it, as different file selections from one repository do.
+    /// Returns a distinct label for each entry: NAME@REVISION, or an info-hash prefix with details if several entries
+    /// have the same name and revision.
     /// </summary>
     public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<Entry> entries)
     {

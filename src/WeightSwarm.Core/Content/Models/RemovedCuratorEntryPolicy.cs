@@ -7,11 +7,11 @@ namespace WeightSwarm.Core.Content.Models;
 public static class RemovedCuratorEntryPolicy
 {
     /// <summary>
-    /// Decides what happens to a catalogue entry that was signed by a revoked key. Returns the version that the
-    /// network's founder should sign in its place, or null to drop it.
+    /// Returns the entry for the founder to sign in place of a revoked key's entry, or null to drop it.
     /// </summary>
     /// <param name="entry">The curator's entry.</param>
-    /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
+    /// <param name="isWithinBudget">False if the entry exceeds the curator's storage budget. Such an entry is dropped,
+    /// because the founder's signature would exempt it from the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>
     public static Entry? Decide(AuthoredCatalogueEntry entry, bool isWithinBudget, long sinceMs)
     {

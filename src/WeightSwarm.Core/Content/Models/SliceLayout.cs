@@ -7,10 +7,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <param name="SliceLeaves">File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</param>
 public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLeaves)
 {
-    /// <summary>
-    /// Maximum number of slices (runs of torrent pieces) per model. A model that would exceed it is divided into larger
-    /// slices.
-    /// </summary>
+    /// <summary>Maximum number of slices per model. A model that would exceed it gets larger slices.</summary>
     public const int MaxSlices = 4096;
 
     /// <summary>
@@ -23,9 +20,7 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return new SliceLayout(perSlice, ComputeSliceLeaves(metainfo, perSlice));
     }
 
-    /// <summary>
-    /// Whether the slice layout declared in a catalogue entry matches the one computed from the torrent's files.
-    /// </summary>
+    /// <summary>Whether the layout in a catalogue entry matches the one computed from the torrent's files.</summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);

@@ -9,9 +9,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// </summary>
 public readonly record struct MerkleLeafRange(int File, long FirstLeaf, long Leaves);
 
-/// <summary>
-/// Identifies a 16 KiB Merkle leaf by its file's index in the torrent and its own index within that file.
-/// </summary>
+/// <summary>A 16 KiB Merkle leaf: its file's index in the torrent, and its own index within that file.</summary>
 public readonly record struct MerkleLeafPosition(int File, long Leaf);
 
 /// <summary>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// </summary>
 public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
 {
-    /// <summary>Maximum number of bits in the map. Each covers one part (a run of pieces) of a model slice.</summary>
+    /// <summary>Maximum number of bits in the map.</summary>
     public const int MaxParts = 1024;
 
     /// <summary>Maximum size of the bitmap.</summary>
@@ -23,10 +23,10 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>The empty map.</summary>
     public static SliceProgressMap Empty { get; } = new([]);
 
-    /// <summary>Whether no part of the model slice is marked as downloaded.</summary>
+    /// <summary>Whether no bit is set.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>Number of parts of the model slice that are marked as downloaded.</summary>
+    /// <summary>Number of bits that are set.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
     /// <summary>Returns how many pieces each bit covers (at least one), given a model slice's piece count.</summary>
@@ -53,14 +53,14 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToArray() => (byte[])_bits.Clone();
 
-    /// <summary>Whether the given part of the model slice is marked as downloaded.</summary>
+    /// <summary>Whether a part's bit is set.</summary>
     public bool Contains(int part) => part >> 3 < _bits.Length && (_bits[part >> 3] >> (part & 7) & 1) != 0;
 
-    /// <summary>Returns this download progress bitmap without the bits that are set in the other.</summary>
+    /// <summary>Returns this map without the bits that are set in the other.</summary>
     public SliceProgressMap Except(SliceProgressMap others) =>
         Combine(others, (mine, theirs) => (byte)(mine & ~theirs));
 
-    /// <summary>Returns the bitwise OR of two download progress bitmaps.</summary>
+    /// <summary>Returns the bitwise OR of two maps.</summary>
     public SliceProgressMap Union(SliceProgressMap others) => Combine(others, (mine, theirs) => (byte)(mine | theirs));
 
     /// <inheritdoc/>

@@ -12,10 +12,10 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>The empty set.</summary>
     public static SliceSet Empty { get; } = new([]);
 
-    /// <summary>Returns model slices 0 to <paramref name="count"/> - 1.</summary>
+    /// <summary>Returns slices 0 to <paramref name="count"/> - 1.</summary>
     public static SliceSet All(int count) => Create(Enumerable.Range(0, count));
 
-    /// <summary>Creates a set of the given model slice numbers.</summary>
+    /// <summary>Creates a set of the given slice numbers.</summary>
     public static SliceSet Create(IEnumerable<int> slices)
     {
         var bits = new List<byte>();
@@ -39,10 +39,10 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToBitmap() => (byte[])_bits.Clone();
 
-    /// <summary>Whether the model slice is in the set.</summary>
+    /// <summary>Whether the slice is in the set.</summary>
     public bool Contains(int slice) => slice >> 3 < _bits.Length && (_bits[slice >> 3] >> (slice & 7) & 1) != 0;
 
-    /// <summary>Number of model slices in the set.</summary>
+    /// <summary>Number of slices in the set.</summary>
     public int Count
     {
         get
@@ -56,13 +56,13 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>Whether the set is empty.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>Returns a copy with one model slice added.</summary>
+    /// <summary>Returns a copy with one slice added.</summary>
     public SliceSet With(int slice) => Create(Slices.Append(slice));
 
-    /// <summary>Returns a copy with one model slice removed.</summary>
+    /// <summary>Returns a copy with one slice removed.</summary>
     public SliceSet Without(int slice) => Create(Slices.Where(s => s != slice));
 
-    /// <summary>The model slice numbers in ascending order.</summary>
+    /// <summary>The slice numbers in ascending order.</summary>
     public IEnumerable<int> Slices
     {
         get

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>
-/// The immutable result of one node's check of whether a model is still available at its download URL.
-/// </summary>
+/// <summary>The immutable result of one node's check that a model is still at its download origin.</summary>
 /// <param name="State">The model's state at the origin.</param>
 /// <param name="Detail">The new name, the new licence, or a file that was replaced; may be empty.</param>
 /// <param name="SinceMs">When this state was first observed, in Unix milliseconds.</param>
@@ -12,19 +10,19 @@ public sealed record UpstreamCheckResult(DownloadOriginState State, string Detai
     /// <summary>Maximum length of <see cref="Detail"/>, in characters.</summary>
     public const int MaxDetailLength = 256;
 
-    /// <summary>
-    /// The <see cref="Detail"/> value for a model that requires a Hugging Face login and, as far as is known, always
-    /// has.
-    /// </summary>
+    /// <summary>The <see cref="Detail"/> of a model that, as far as is known, has always required a login.</summary>
     public const string AlwaysGated = "gated";
 
     /// <summary>
-    /// The <see cref="Detail"/> value for a model that used to be public on Hugging Face but now requires a login. Used
-    /// only if the model's catalogue entry has no download URL.
+    /// The <see cref="Detail"/> of a model that was public but now requires a login. Omitted if the catalogue entry has
+    /// a download origin, which already shows that the model was public.
     /// </summary>
     public const string WasPublic = "was-public";
 
-    /// <summary>Untrusted detail shown to node owners. Empty unless it is a single word of safe characters.</summary>
+    /// <summary>
+    /// The new name, new licence or replaced file, for display. Peers supply it, so it is emptied if it is too long or
+    /// has characters other than ASCII letters, digits and "._-+/".
+    /// </summary>
     public string Detail { get; } = Detail.Length <= MaxDetailLength
         && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";
 }

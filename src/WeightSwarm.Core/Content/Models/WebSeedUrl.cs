@@ -1,8 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// An immutable HTTP base URL for a model's files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/. Its data
-/// is verified like any other. It never counts as a copy, because it can disappear at any time.
+/// An immutable HTTP base URL for a model's files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/. Downloads
+/// from it are verified like those from peers. The server never counts as a replica, because it can disappear at any
+/// time.
 /// </summary>
 public sealed record WebSeedUrl
 {

@@ -13,13 +13,10 @@ namespace WeightSwarm.Core.Content.Provenance;
 public sealed record GitCommitProof(
     ReadOnlyMemory<byte> Commit, ImmutableArray<ReadOnlyMemory<byte>> Trees, ImmutableArray<ReadOnlyMemory<byte>> Links)
 {
-    /// <summary>Maximum serialised size, in bytes, of the proof that files belong to a Git commit.</summary>
+    /// <summary>Maximum serialised size, in bytes.</summary>
     public const int MaxBytes = 16 << 20;
 
-    /// <summary>
-    /// Builds the proof that files belong to a Git commit. It includes only the Git objects on the paths from the
-    /// commit to those files.
-    /// </summary>
+    /// <summary>Builds a proof from only the Git objects that lead from the commit to the given files.</summary>
     /// <param name="commit">The commit object's bytes.</param>
     /// <param name="paths">The model's files.</param>
     /// <param name="getTree">Returns a tree's bytes by id, or null if unavailable.</param>
@@ -60,9 +57,7 @@ public sealed record GitCommitProof(
         return message.ToByteArray();
     }
 
-    /// <summary>
-    /// Parses an untrusted proof that files belong to a Git commit. Returns null if it is malformed or too large.
-    /// </summary>
+    /// <summary>Parses an untrusted proof. Returns null if it is malformed or too large.</summary>
     public static GitCommitProof? Parse(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > MaxBytes) return null;

@@ -36,7 +36,8 @@ public static class GitCommitProofVerifier
         GitCommitProof proof, string revision, Manifest manifest)
     {
         var id = GitObject.ComputeId("commit", proof.Commit.Span);
-        if (GetCommitId(revision) != id) return (null, $"it is for the commit {id}, but the revision is {revision}");
+        if (GetCommitId(revision) != id)
+            return (null, $"the proof is for the commit {id}, but the revision is {revision}");
         if (GitCommit.Parse(proof.Commit.Span) is not { } commit) return (null, $"{id} is not a commit");
         var trees = IndexById("tree", proof.Trees);
         var links = IndexById("blob", proof.Links);

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>
-/// Resolves paths in a commit, tree by tree. Follows symbolic links whose target is known, because adding a folder adds
-/// the files that its links point to.
+/// Resolves paths in a commit, tree by tree. Follows symbolic links whose target is known, because a model's manifest
+/// has the content of the target under the link's path.
 /// </summary>
 /// <param name="getTree">Returns a tree's bytes by id, or null if unavailable.</param>
 /// <param name="getLink">Returns a link's target by id, or null to treat the link as a plain file.</param>
@@ -17,7 +17,7 @@ internal sealed class GitTreeWalker(
     /// <summary>Returns the file at a path, or null and an error phrase to append to the path.</summary>
     public (GitTreeEntry? Item, string Problem) Find(string root, string path)
     {
-        if (LoadTree(root) is not { } top) return (null, "is in a commit whose root folder is missing");
+        if (LoadTree(root) is not { } top) return (null, "cannot be found, because the commit's root tree is missing");
         var folders = new Stack<SortedDictionary<string, GitTreeEntry>>([top]);
         var remaining = new Stack<string>(path.Split('/').Reverse());
         var links = 0;
@@ -40,9 +40,9 @@ internal sealed class GitTreeWalker(
             }
             else if (remaining.Count == 0)
                 return item.IsFile || item.IsLink ? (item, "") : (null, "is not a file in the commit");
-            else if (!item.IsFolder) return (null, "has a parent that is not a folder in the commit");
+            else if (!item.IsFolder) return (null, "is below a path that is not a folder in the commit");
             else if (LoadTree(item.Id) is { } folder) folders.Push(folder);
-            else return (null, $"is in the folder {item.Id}, which is missing or damaged");
+            else return (null, $"is in a folder whose Git tree {item.Id} is missing or damaged");
         }
         return (null, "is not a file in the commit");
     }

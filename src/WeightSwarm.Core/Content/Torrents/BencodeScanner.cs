@@ -16,7 +16,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
     {
         do
         {
-            if (_position >= _bytes.Length) return $"it ends at offset {_position} within a value";
+            if (_position >= _bytes.Length) return $"the data ends at offset {_position}, in the middle of a value";
             if (_depth > 0 && _bytes[_position] == 'e') CloseContainer();
             else if (_depth > 0 && _open[_depth - 1].ExpectsKey) ReadKey();
             else ReadValue();
@@ -102,7 +102,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
             if (value > (max - digit) / 10) return Fail("a number is too large");
             value = value * 10 + digit;
         }
-        if (_position == start) return Fail("a value or a number is expected");
+        if (_position == start) return Fail("a digit or the start of a value is expected");
         if (_bytes[start] == '0' && _position > start + 1) return Fail("a number has a leading zero");
         if (_position == _bytes.Length || _bytes[_position] != terminator)
             return Fail($"'{(char)terminator}' is expected");
@@ -112,7 +112,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
 
     private bool Add(BencodeToken token)
     {
-        if (tokens.Count == limits.MaxValues) return Fail($"it has more than {limits.MaxValues} values");
+        if (tokens.Count == limits.MaxValues) return Fail($"the data has more than {limits.MaxValues} values");
         tokens.Add(token);
         return true;
     }

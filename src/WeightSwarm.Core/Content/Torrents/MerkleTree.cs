@@ -47,7 +47,8 @@ public static class MerkleTree
     {
         if (row.IsEmpty || row.Length % Size != 0 || row.Length / Size > 1L << height)
             throw new ArgumentException(
-                $"{row.Length} bytes are not a row of hashes for a Merkle tree of height {height}", nameof(row));
+                $"a Merkle tree row must have 1 to 2^{height} hashes of 32 bytes; this one has {row.Length} bytes",
+                nameof(row));
         if (row.Length == Size && height == 0) return new Hash256(row);
         var work = new byte[row.Length + Size];
         row.CopyTo(work);
@@ -100,7 +101,7 @@ public static class MerkleTree
     {
         if (block.Length is 0 or > PieceLength.LeafBytes)
             throw new ArgumentException(
-                $"a leaf covers 1 to {PieceLength.LeafBytes} bytes, not {block.Length}", nameof(block));
+                $"a Merkle leaf must cover 1 to {PieceLength.LeafBytes} bytes, not {block.Length}", nameof(block));
         return Hash256.Compute(block);
     }
 

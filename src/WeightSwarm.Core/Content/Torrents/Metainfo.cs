@@ -10,8 +10,7 @@ public sealed record InfoHashes(Hash256 V2, ImmutableArray<byte> V1, ImmutableAr
 
 /// <summary>
 /// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
-/// v2 only, whose info dictionary contains only names, sizes and hashes. In a copy from <see cref="WithoutHashes"/>,
-/// the members that need piece hashes throw whatever its loader throws.
+/// v2 only, whose info dictionary contains only names, sizes and hashes.
 /// </summary>
 public sealed class Metainfo
 {
@@ -22,7 +21,7 @@ public sealed class Metainfo
     /// <summary>Maximum number of pieces.</summary>
     public const int MaxPieces = 1 << 20;
 
-    // Room for the keys and hints around the hashes, so that the buffer need not grow.
+    // Space for the keys and hints around the hashes, so that the buffer need not grow.
     private const int SpareBytes = 4096;
 
     private readonly MetainfoHashes? _hashes;
@@ -85,8 +84,8 @@ public sealed class Metainfo
     private MetainfoHashes Hashes => _hashes ?? _load!().Hashes;
 
     /// <summary>
-    /// Returns a copy that holds only the file list and the info-hashes, and gets the complete metainfo from
-    /// <paramref name="load"/> each time that it needs a piece hash.
+    /// Returns a copy that holds only the file list and the info-hashes. Members that need piece hashes call
+    /// <paramref name="load"/> each time, and throw whatever it throws.
     /// </summary>
     public Metainfo WithoutHashes(Func<Metainfo> load) => new(this, load);
 
@@ -144,10 +143,10 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// Returns a .torrent reduced to its info dictionary and piece layers, so that the BitTorrent engine contacts no
-    /// third-party trackers or web seeds. DHT nodes and a web seed are added only if <paramref name="hints"/> has them.
+    /// Returns a .torrent with only the info dictionary and piece layers, so that the torrent engine contacts no
+    /// third-party trackers or web seeds.
     /// </summary>
-    /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
+    /// <param name="hints">DHT nodes and a web seed to add for other BitTorrent clients; null for none.</param>
     public byte[] ToEngineBytes(TorrentSourceHints? hints = null)
     {
         var hashes = Hashes;
@@ -163,7 +162,7 @@ public sealed class Metainfo
     /// Derives a v1-only torrent with the same files, pieces and padding, for clients that cannot read hybrids (aria2
     /// before 1.37, Transmission before 4). It has its own info-hash, and every node derives the same one.
     /// </summary>
-    /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
+    /// <param name="hints">DHT nodes and a web seed to add for other BitTorrent clients; null for none.</param>
     /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
     public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null)
     {

@@ -82,12 +82,12 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
     private bool ReadTree(BencodeNode info)
     {
         if (!info.TryGet("file tree"u8, out var tree) || tree.Kind != BencodeKind.Dictionary)
-            return FailCheck("it has no file tree");
+            return FailCheck("it has no 'file tree' dictionary");
         if (!ReadFolder(tree, "", 1)) return false;
         var isHybrid = info.TryGet("files"u8, out _) || info.TryGet("pieces"u8, out _);
         if (!isHybrid && _files.Count == 1 && _files[0].Path == _name)
             return FailCheck(
-                $"its only file has the torrent's own name, '{_name}'; files must be in a folder of that name");
+                $"it is a single-file torrent ('{_name}'), but a model's files must be in a folder");
         return true;
     }
 
@@ -119,17 +119,17 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
             return FailCheck($"its paths total more than {MaxPathCharacters} characters");
         if (_files.Count == Metainfo.MaxFiles) return FailCheck($"it has more than {Metainfo.MaxFiles} files");
         if (!properties.TryGet("length"u8, out var node) || !node.TryGetInteger(out var bytes) || bytes < 0)
-            return FailCheck($"'{path}' has no length");
+            return FailCheck($"'{path}' has no valid 'length' field");
         if (bytes > _pieceLength * Metainfo.MaxPieces)
-            return FailCheck($"'{path}' has {bytes} bytes, which needs too many pieces");
+            return FailCheck($"'{path}' is too large: its {bytes} bytes would need too many pieces");
         var root = default(Hash256);
         var hasRoot = properties.TryGet("pieces root"u8, out var rootNode);
         if (hasRoot && (!rootNode.TryGetString(out var hash) || !Hash256.TryRead(hash.Span, out root)))
-            return FailCheck($"the pieces root of '{path}' does not have 32 bytes");
+            return FailCheck($"the pieces root of '{path}' is not 32 bytes long");
         if (hasRoot != bytes > 0)
             return FailCheck($"'{path}' has {bytes} bytes and {(hasRoot ? "a" : "no")} pieces root");
         if (properties.Pairs.Count() != (hasRoot ? 2 : 1))
-            return FailCheck($"'{path}' has attributes, which are not accepted");
+            return FailCheck($"'{path}' has attributes other than 'length' and 'pieces root'");
         if (_paths.Add(path) is { } collision) return FailCheck($"the path {collision}");
         _files.Add(new V2FileTreeEntry(path, bytes, root));
         return true;
@@ -144,7 +144,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         foreach (var (key, node) in layers.Pairs)
             if (!Hash256.TryRead(key.Span, out var hash) || !node.TryGetString(out var layer)
                 || !known.TryAdd(hash, layer))
-                return FailLayers("its piece layers are not strings keyed by pieces root");
+                return FailLayers("an entry in 'piece layers' does not map a 32-byte root to a string");
         var verified = new SortedSet<Hash256>();
         foreach (var file in files.Where(file => file.Pieces > 1))
         {
@@ -167,10 +167,10 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         var hasFiles = info.TryGet("files"u8, out var list);
         var hasPieces = info.TryGet("pieces"u8, out var node);
         if (hasFiles != hasPieces)
-            return Fail($"it has v1 {(hasFiles ? "files without pieces" : "pieces without files")}");
+            return Fail(hasFiles ? "it has a v1 file list but no v1 hashes" : "it has v1 hashes but no v1 file list");
         var hashes = default(ReadOnlyMemory<byte>);
         if (hasPieces && (!node.TryGetString(out hashes) || hashes.Length != pieces * 20L))
-            return Fail($"its v1 pieces have {hashes.Length} bytes, not {pieces} times 20");
+            return Fail($"its v1 piece hashes total {hashes.Length} bytes instead of {pieces * 20L}");
         if (hasFiles)
         {
             if (V1FileListValidator.Validate(list, files, out var tailPadded) is { } error) return Fail(error);

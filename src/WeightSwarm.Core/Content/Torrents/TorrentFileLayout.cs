@@ -3,12 +3,13 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// Computes where each file lies in a torrent: its pieces, and its offset in the BitTorrent v1 byte stream. Padding
-/// makes each file start a new piece (BEP 52 and BEP 47).
+/// Computes each file's pieces and padding. Padding makes each file start a new piece (BEP 52 and 47).
 /// </summary>
 internal static class TorrentFileLayout
 {
-    /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
+    /// <summary>
+    /// Assigns pieces to files in the given order. <see cref="AddPadding"/> sets the padding afterwards.
+    /// </summary>
     public static ImmutableArray<MetainfoFileEntry> PlaceFiles(
         IEnumerable<(string Path, long Bytes, Hash256 Root)> files, long pieceLength, out long pieces)
     {

@@ -14,9 +14,9 @@ internal static class V1FileListValidator
         using var entries = list.Items.GetEnumerator();
         for (var i = 0; i < files.Length; i++)
         {
-            if (!entries.MoveNext()) return $"its v1 files end before '{files[i].Path}' of the file tree";
+            if (!entries.MoveNext()) return $"'{files[i].Path}' is in its v2 file tree but not in its v1 file list";
             if (!IsFile(entries.Current, files[i]))
-                return $"its v1 files differ from the file tree at '{files[i].Path}'";
+                return $"its v1 files differ from its v2 files at '{files[i].Path}'";
             if (files[i].PadBytes == 0) continue;
             var hasNext = entries.MoveNext();
             if (hasNext && IsPad(entries.Current, files[i].PadBytes)) continue;
@@ -24,7 +24,7 @@ internal static class V1FileListValidator
             if (!tailPadded) continue;
             return $"its v1 files are missing {files[i].PadBytes} bytes of padding after '{files[i].Path}'";
         }
-        return entries.MoveNext() ? "it has more v1 files than its file tree" : null;
+        return entries.MoveNext() ? "it lists more v1 files than v2 files" : null;
     }
 
     private static bool IsFile(BencodeNode entry, MetainfoFileEntry file) =>

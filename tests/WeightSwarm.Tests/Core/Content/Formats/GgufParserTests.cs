@@ -37,7 +37,7 @@ public class GgufParserTests
         var error = GetError(file);
         Assert.Equal(file.Length, error!.Offset);
         Assert.Contains(
-            $"truncated: it ends here, but 'norm' extends to {file.Length + 4}", error.Message,
+            $"truncated: tensor 'norm' extends to offset {file.Length + 4}", error.Message,
             StringComparison.Ordinal);
     }
 
@@ -57,8 +57,8 @@ public class GgufParserTests
     {
         AssertError("does not start with 'GGUF'", [.. "GGML"u8, 3, 0, 0, 0]);
         AssertError("the version 0 is invalid", [.. "GGUF"u8, 0, 0, 0, 0]);
-        AssertError("it claims 1000001 tensors", CreateWriter().Start(1_000_001, 0).Data(1, 0));
-        AssertError("it claims 100001 keys", CreateWriter().Start(0, 100_001).Data(1, 0));
+        AssertError("the header claims 1000001 tensors", CreateWriter().Start(1_000_001, 0).Data(1, 0));
+        AssertError("the header claims 100001 keys", CreateWriter().Start(0, 100_001).Data(1, 0));
         AssertError("a key has 65536 bytes", CreateWriter().Start(0, 1).U64(65_536).Data(1, 0));
         AssertError("has the unknown type 13", CreateWriter().Start(0, 1).Text("k").U32(13).Data(1, 8));
         AssertError("the key 'k' appears twice",

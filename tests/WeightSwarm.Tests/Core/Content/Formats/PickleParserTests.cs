@@ -98,7 +98,7 @@ public class PickleParserTests
         AssertDangerous("name cannot be determined", "V\\u006fs\nVsystem\n", 0x93, ".");
         AssertDangerous("extension registry", 0x80, 2, 0x82, 1, ".");
         AssertDangerous("pops more items than its stack holds", 0x80, 2, "R.");
-        AssertDangerous("pops a mark that is not on its stack", 0x80, 2, "K", 1, "t.");
+        AssertDangerous("lacks its preceding MARK opcode", 0x80, 2, "K", 1, "t.");
         AssertDangerous("implicit and explicit memo", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
         AssertDangerous("non-numeric index", "K", 1, "pxyz\n.");
     }
@@ -133,7 +133,7 @@ public class PickleParserTests
     {
         // Searching for the last mark at every opcode would make this test run for hours.
         byte[] file = [.. Enumerable.Repeat((byte)'N', 1 << 20), .. Enumerable.Repeat((byte)'t', 1 << 20), (byte)'.'];
-        Assert.Contains("mark", Scan(file).Danger, StringComparison.Ordinal);
+        Assert.Contains("MARK", Scan(file).Danger, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -56,7 +56,7 @@ public class SafetensorsParserTests
         var error = GetError(file);
         Assert.Equal(("f.safetensors", (long)file.Length), (error!.File, error.Offset));
         Assert.Contains(
-            $"truncated: it ends here, but its tensors extend to {file.Length + 5}", error.Message,
+            $"truncated: its tensors extend to offset {file.Length + 5}", error.Message,
             StringComparison.Ordinal);
     }
 
@@ -82,7 +82,7 @@ public class SafetensorsParserTests
     [Theory]
     [InlineData("""
         {"a":{"dtype":"U8","shape":[1],"data_offsets":[0,1]},"a":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}
-        """, 2, "has the same name as the one at 9")]
+        """, 2, "has the same name as the one at offset 9")]
     [InlineData("""
         {"a":{"dtype":"U8","shape":[1],"data_offsets":[0,1]},"\u0061":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}
         """, 2, "has the same name as the one")]
@@ -144,7 +144,7 @@ public class SafetensorsParserTests
     {
         Assert.Null(GetErrorForMetadataLength(3 << 20));
         var error = GetErrorForMetadataLength(JsonChunkParser.MaxTokenBytes + (1 << 20));
-        Assert.Contains("one value is longer than", error!.Message, StringComparison.Ordinal);
+        Assert.Contains("a value in the file is longer than", error!.Message, StringComparison.Ordinal);
     }
 
     private static FormatError? GetErrorForMetadataLength(int length)

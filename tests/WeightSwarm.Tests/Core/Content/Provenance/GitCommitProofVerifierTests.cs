@@ -106,7 +106,7 @@ public sealed class GitCommitProofVerifierTests
         AssertRejected(repository, proof, new string('0', 40), revision);
         AssertRejected(repository, proof, "v1", "v1");
         AssertRejected(
-            repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' is in the folder");
+            repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' is in a folder whose");
         AssertRejected(repository, proof with { Trees = [] }, revision, "root folder");
         // Changing one byte of a tree changes its ID.
         var forged = proof.Trees[0].ToArray();
@@ -118,7 +118,7 @@ public sealed class GitCommitProofVerifierTests
         repository.SetModelFile("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
         AssertRejected(
             repository.SetModelFile("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
-            "'tools/x' has a parent that is not a folder");
+            "'tools/x' is below a path that is not a folder");
     }
 
     [Fact]

@@ -151,18 +151,19 @@ public sealed class MetainfoTests
     [InlineData("12:piece lengthi32768e6:pieces", "12:piece lengthi32768e7:privatei1e6:pieces", "canonical bencoding")]
     [InlineData("4:name1:n", "4:name1:n9:name.utf81:n", "key 'name.utf8'")]
     [InlineData("6:lengthi5e11:pieces root", "6:lengthi0e11:pieces root", "0 bytes and a pieces root")]
-    [InlineData("6:lengthi5e11:pieces root", "6:lengthi-1e11:pieces root", "no length")]
+    [InlineData("6:lengthi5e11:pieces root", "6:lengthi-1e11:pieces root", "no valid 'length' field")]
     [InlineData("6:lengthi5e11:pieces root", "6:lengthi6e11:pieces root", "v1 files differ")]
     [InlineData("6:lengthi5e11:pieces root", "4:attr1:x6:lengthi5e11:pieces root", "attributes")]
     [InlineData("d6:lengthi5e4:pathl1:aee", "d6:lengthi5e4:pathl1:Aee", "v1 files differ")]
     [InlineData("d6:lengthi5e4:pathl1:aee", "d6:lengthi5e4:pathlee", "v1 files differ")]
     [InlineData("d6:lengthi5e4:pathl1:aee", "d4:attr1:x6:lengthi5e4:pathl1:aee", "v1 files differ")]
-    [InlineData("d6:lengthi7e4:pathl1:b1:ceed4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e", "v1 files end")]
-    [InlineData("l4:.pad5:32761eee", "l4:.pad5:32761eed6:lengthi0e4:pathl1:zeee", "more v1 files than its file tree")]
+    [InlineData("d6:lengthi7e4:pathl1:b1:ceed4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e",
+        "not in its v1 file list")]
+    [InlineData("l4:.pad5:32761eee", "l4:.pad5:32761eed6:lengthi0e4:pathl1:zeee", "more v1 files than v2 files")]
     [InlineData("4:pathl1:b1:ce", "4:pathl3:b/ce", "v1 files differ")]
     [InlineData("d4:attr1:p6:lengthi32763e4:pathl4:.pad5:32763ee", "", "missing 32763 bytes of padding")]
     [InlineData("5:filesld6", "5:filesle6:length1:xd6", "canonical bencoding")]
-    [InlineData("12:piece layersd", "12:piece layersd1:x1:y", "not strings keyed by pieces root")]
+    [InlineData("12:piece layersd", "12:piece layersd1:x1:y", "does not map a 32-byte root to a string")]
     [InlineData("12:piece layersd", "12:piece layersd32:00000000000000000000000000000000" + "0:", "belongs to no file")]
     public void Parse_OneFieldChanged_IsRejectedWithReason(string from, string to, string expectedReason)
     {
@@ -177,10 +178,10 @@ public sealed class MetainfoTests
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)));
         var text = Encoding.Latin1.GetString(bytes);
         var start = text.IndexOf("6:pieces20:", StringComparison.Ordinal);
-        AssertRejected(NaiveTorrent.Ascii(text.Remove(start, 31)), "files without pieces");
-        AssertRejected(Replace(bytes, "6:pieces20:", "6:pieces0:", cut: 20), "0 bytes, not 1 times 20");
+        AssertRejected(NaiveTorrent.Ascii(text.Remove(start, 31)), "v1 file list but no v1 hashes");
+        AssertRejected(Replace(bytes, "6:pieces20:", "6:pieces0:", cut: 20), "0 bytes instead of 20");
         var oneLess = text.Remove(start + 11, 1).Replace("pieces20:", "pieces19:", StringComparison.Ordinal);
-        AssertRejected(NaiveTorrent.Ascii(oneLess), "19 bytes, not 1 times 20");
+        AssertRejected(NaiveTorrent.Ascii(oneLess), "19 bytes instead of 20");
     }
 
     [Fact]
@@ -197,7 +198,7 @@ public sealed class MetainfoTests
     [Theory]
     [InlineData("a/../b", "segment '..'")]
     [InlineData("./b", "segment '.'")]
-    [InlineData("a//b", "'a' has no length")]
+    [InlineData("a//b", "'a' has no valid 'length' field")]
     [InlineData("a\\b", "U+005C")]
     [InlineData("a\0b", "U+0000")]
     [InlineData("a\nb", "U+000A")]
