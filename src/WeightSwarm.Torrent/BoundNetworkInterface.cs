@@ -20,7 +20,10 @@ public sealed record BoundNetworkInterface(string Name, int Index, IReadOnlyList
     /// <summary>Whether another interface's subnet contains one of the addresses.</summary>
     public bool OverlapsAnother { get; init; }
 
-    /// <summary>Whether another interface has a default route, as with a VPN. Not part of equality.</summary>
+    /// <summary>
+    /// Whether another interface has a default route, through which packets could bypass this one (a VPN, for example).
+    /// Not part of equality.
+    /// </summary>
     public bool HasBypass { get; init; }
 
     /// <inheritdoc />

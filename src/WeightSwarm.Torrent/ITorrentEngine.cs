@@ -26,12 +26,12 @@ public interface ITorrentEngine : IAsyncDisposable
     Task RemoveAsync(string key, CancellationToken cancellation);
 
     /// <summary>
-    /// Loads an idle torrent into memory before a peer connects, because that peer gets only one attempt. Does nothing
-    /// if memory is short or the key is unknown.
+    /// Loads an idle torrent before a peer connects. Needed for a peer that cannot retry its handshake, such as one in
+    /// a tunnel. Does nothing if memory is short or the key is unknown.
     /// </summary>
     Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation);
 
-    /// <summary>Sets the priorities, one byte per piece: 0 (not wanted), or 1 (normal) to 7 (highest).</summary>
+    /// <summary>Sets the priorities, one byte per piece: 0 (not wanted), or 1 (lowest) to 7 (highest).</summary>
     /// <exception cref="TorrentEngineException">The torrent is unknown, the count differs from its number of pieces, or
     /// a value is above 7.</exception>
     Task SetPiecePrioritiesAsync(string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation);
@@ -39,7 +39,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Requests a piece ahead of the others, to arrive within <paramref name="deadline"/>.</summary>
     Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation);
 
-    /// <summary>Connects to a peer for one torrent. Idempotent; a failure shows only in the counters.</summary>
+    /// <summary>Starts connecting to a peer for one torrent. Idempotent; a failed connection is not reported.</summary>
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 
     /// <summary>
@@ -52,9 +52,9 @@ public interface ITorrentEngine : IAsyncDisposable
     Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation);
 
     /// <summary>
-    /// Adds a web seed (BEP 19): the URL, ending with a slash, of the folder that contains the torrent's folder. The
-    /// server must respond to each request with the correct range or not at all: after any other status, an engine may
-    /// treat the file as missing there until the URL is added again.
+    /// Adds a web seed (BEP 19). The URL ends with a slash, and the engine appends TORRENT-NAME/PATH. The server must
+    /// send the requested range or close the connection: after an HTTP error, an engine may stop requesting that file
+    /// until the URL is added again.
     /// </summary>
     Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation);
 
@@ -116,8 +116,8 @@ public interface ITorrentEngine : IAsyncDisposable
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation);
 
     /// <summary>
-    /// Asks the router (UPnP, NAT-PMP) to forward an external TCP port to a second local port besides the engine's, and
-    /// renews the mapping. Replaces any earlier request. <see cref="GetExternalPort"/> returns the result.
+    /// Asks the router (UPnP, NAT-PMP) to forward an external TCP port to a local port other than the engine's own, and
+    /// keeps the mapping alive. Replaces any earlier request. <see cref="GetExternalPort"/> returns the result.
     /// </summary>
     Task MapPortAsync(int localPort, CancellationToken cancellation);
 
@@ -139,9 +139,9 @@ public sealed record TorrentEngineOptions
     /// <summary>The listen endpoint. Port 0 picks a free port; :: means all IPv4 and IPv6 addresses.</summary>
     public required IPEndPoint Listen { get; init; }
     /// <summary>
-    /// Restricts all traffic with other machines to one interface. Returns its current state, or null while it is
-    /// down; the engine polls it. <see cref="Listen"/> must then be an IPv4 loopback address: the engine listens on
-    /// that and, with the same port, on the interface. TCP to 127.0.0.0/8 always works.
+    /// If set, all traffic with other machines uses one interface. The engine polls this function for the interface's
+    /// state, which is null while it is down. <see cref="Listen"/> must then be an IPv4 loopback address, and the
+    /// engine also listens on the same port of the interface. TCP to 127.0.0.0/8 always works.
     /// </summary>
     public Func<BoundNetworkInterface?>? FindInterface { get; init; }
     /// <summary>
@@ -150,8 +150,9 @@ public sealed record TorrentEngineOptions
     /// </summary>
     public int? ExternalPort { get; init; }
     /// <summary>
-    /// Enables the DHT, local discovery, UPnP, NAT-PMP and uTP. Must be false on loopback only, so that no packet
-    /// leaves the machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote address.
+    /// Enables the DHT, local discovery, UPnP, NAT-PMP and uTP. Must be false if the engine listens only on loopback.
+    /// No packet then leaves the machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote
+    /// address.
     /// </summary>
     public required bool UsesInternet { get; init; }
     /// <summary>
@@ -159,9 +160,7 @@ public sealed record TorrentEngineOptions
     /// libtorrent's uTP reaches a fraction of TCP's rate.
     /// </summary>
     public bool DialsTcp { get; init; }
-    /// <summary>
-    /// Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.
-    /// </summary>
+    /// <summary>Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.</summary>
     public bool PrivateDht { get; init; }
     /// <summary>
     /// DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline nodes are used. Ignored if the DHT is
@@ -178,13 +177,11 @@ public sealed record TorrentEngineOptions
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Number of disk I/O threads; 0 means four per processor.</summary>
     public int DiskThreads { get; init; }
-    /// <summary>The most files that the engine holds open, over all torrents; at least 2.</summary>
+    /// <summary>Maximum number of open files, over all torrents; at least 2.</summary>
     public int MaxOpenFiles { get; init; } = DefaultOpenFiles;
-    /// <summary>The most connections to peers and web seeds, over all torrents; at least 2.</summary>
+    /// <summary>Maximum number of connections to peers and web seeds, over all torrents; at least 2.</summary>
     public int MaxConnections { get; init; } = DefaultConnections;
-    /// <summary>
-    /// Memory limits for torrents that are loaded from disk on demand (see <see cref="TorrentSpec.Stored"/>).
-    /// </summary>
+    /// <summary>Memory limits for torrents that are loaded on demand (<see cref="TorrentSpec.Stored"/>).</summary>
     public TorrentMemoryLimits Memory { get; init; } = new();
     /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
@@ -204,7 +201,7 @@ public sealed record TorrentSpec
     public OnDiskMetainfo? Stored { get; init; }
     /// <summary>
     /// Whether to add the torrent without reading its .torrent or data files. Applies only if <see cref="Stored"/> is
-    /// set and no piece is to be downloaded. The caller must have checked that the files with
+    /// set and nothing is to be downloaded. The caller must have checked that the files holding the
     /// <see cref="VerifiedPieces"/> exist.
     /// </summary>
     public bool StartsIdle { get; init; }
@@ -229,9 +226,7 @@ public sealed record TorrentSpec
     /// empty, the engine checks the folder's contents.
     /// </summary>
     public IReadOnlyList<bool> VerifiedPieces { get; init; } = [];
-    /// <summary>
-    /// Whether to upload only, never downloading or writing to the folder. Used for the user's own files.
-    /// </summary>
+    /// <summary>Whether to upload only, never writing to the folder. Used for the user's own files.</summary>
     public bool ReadOnly { get; init; }
     /// <summary>
     /// Whether to disable the DHT, peer exchange and local discovery, leaving
@@ -254,7 +249,7 @@ public sealed record TorrentSpec
 /// <summary>One of the folders over which a torrent's pieces are spread.</summary>
 /// <param name="Path">As <see cref="TorrentSpec.SaveFolder"/>.</param>
 /// <param name="SlicePieces">As <see cref="TorrentSpec.SlicePieces"/>.</param>
-/// <param name="ReadOnly">Whether nothing may be created there. None of its missing pieces may be wanted.</param>
+/// <param name="ReadOnly">Whether nothing may be created there. Give its missing pieces priority 0.</param>
 public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOnly);
 
 /// <summary>
@@ -284,7 +279,9 @@ public enum TorrentState
 /// <summary>An event for one torrent.</summary>
 public abstract record TorrentEvent(string Key)
 {
-    /// <summary>The <see cref="TorrentSpec.AdditionId"/> with which the torrent was added.</summary>
+    /// <summary>
+    /// The torrent's <see cref="TorrentSpec.AdditionId"/>, for recognising events from before it was re-added.
+    /// </summary>
     public long AdditionId { get; init; }
 }
 
@@ -317,7 +314,7 @@ public sealed record TorrentFileError(string Key, string File, string Message, b
     public int Errno { get; init; }
 }
 
-/// <summary>Thrown when the BitTorrent engine rejects a call. The message gives the cause and a remedy.</summary>
+/// <summary>Thrown when the torrent engine rejects a call. The message gives the cause.</summary>
 public sealed class TorrentEngineException : Exception
 {
     /// <summary>Creates the exception with the engine's message.</summary>

@@ -16,7 +16,9 @@ internal sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<
 /// </summary>
 public static unsafe class LibtorrentMetainfo
 {
-    /// <summary>Parses a .torrent file as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
+    /// <summary>
+    /// Returns a .torrent's key and piece count, parsing it as <see cref="ITorrentEngine.AddAsync"/> would.
+    /// </summary>
     /// <exception cref="TorrentEngineException">The engine would reject the metainfo.</exception>
     public static (string Key, int Pieces) Describe(ReadOnlySpan<byte> metainfo)
     {

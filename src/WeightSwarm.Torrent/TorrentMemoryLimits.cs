@@ -20,8 +20,8 @@ public sealed record TorrentMemoryLimits
     public long HardBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The memory for the Merkle trees of files that are being fetched. The default fits one file of up to 68 GB and
-    /// one of 8 GB, or nine of 8 GB. Fetches beyond that take turns.
+    /// The memory limit for the Merkle trees of files being downloaded; further files take turns. A file of 8 GB needs
+    /// 32 MiB, and one of 68 GB needs 256 MiB.
     /// </summary>
     public long TreeBytes { get; init; } = 288 << 20;
 

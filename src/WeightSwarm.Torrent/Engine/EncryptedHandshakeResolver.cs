@@ -2,13 +2,12 @@ using System.Net;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>
-/// Serves unloaded torrents to peers that require an encrypted handshake. That handshake hides the info-hash, so it
-/// fails unless the torrent is loaded; most clients then retry in plaintext. If an address keeps connecting without
-/// revealing an info-hash, every unloaded torrent gets a placeholder (a torrent with only info-hashes). The peer's next
-/// attempt identifies the torrent, and the one after that succeeds. Placeholders are temporary, because they also make
-/// a plaintext peer's first attempt fail. Thread-safe.
-/// </summary>
+/// <summary>Lets peers that require an encrypted handshake reach unloaded torrents. Thread-safe.</summary>
+/// <remarks>That handshake hides the info-hash, so it fails unless libtorrent has the torrent. Most clients then retry
+/// in plaintext. If an address keeps connecting without revealing an info-hash, every unloaded torrent gets a
+/// placeholder: a torrent with only its info-hashes. The peer's next attempt reaches a placeholder, which loads the
+/// real torrent, and the attempt after that succeeds. Placeholders are temporary, because they also make a plaintext
+/// peer's first attempt fail.</remarks>
 internal sealed class EncryptedHandshakeResolver(
     TorrentTable torrents, TorrentLoader loader, OutgoingUtpSwitch utp, TorrentMemoryLimits limits)
 {
@@ -46,9 +45,7 @@ internal sealed class EncryptedHandshakeResolver(
         }
     }
 
-    /// <summary>
-    /// Queues a torrent for loading because a peer has connected to its placeholder, a stub with only its info-hashes.
-    /// </summary>
+    /// <summary>Queues a torrent for loading, because a peer has connected to its placeholder.</summary>
     public void OnPlaceholderReached(RegisteredTorrent torrent, IPEndPoint peer)
     {
         OnNamed(peer.Address);
@@ -58,8 +55,7 @@ internal sealed class EncryptedHandshakeResolver(
     }
 
     /// <summary>
-    /// Loads the torrents that peers have asked for. Also adds or removes the stub torrents (info-hashes only) that let
-    /// libtorrent identify an unloaded torrent in an encrypted handshake. Call about once a second, not concurrently.
+    /// Loads the queued torrents, and adds or removes placeholders. Call about once a second, not concurrently.
     /// </summary>
     public void Update()
     {

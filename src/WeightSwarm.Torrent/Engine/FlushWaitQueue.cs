@@ -1,9 +1,9 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Matches libtorrent's flush reports to waiters. libtorrent flushes in request order, and also by itself when a
-/// torrent finishes or pauses, with an identical report. Each waiter therefore waits for all outstanding reports,
-/// including its own.
+/// Completes flush requests as libtorrent reports finished flushes. The reports arrive in order but carry no id, and
+/// libtorrent also flushes unasked when a torrent finishes or pauses. A request therefore completes only once every
+/// report that was due has arrived.
 /// </summary>
 internal sealed class FlushWaitQueue
 {
@@ -26,8 +26,7 @@ internal sealed class FlushWaitQueue
     }
 
     /// <summary>
-    /// Records that libtorrent will start a disk flush on its own, so that waiters do not mistake its completion for
-    /// that of the flush they requested.
+    /// Counts a flush that libtorrent starts unasked, so that its report completes no request too early.
     /// </summary>
     public void Expect()
     {

@@ -48,7 +48,10 @@ internal sealed class IdleTorrentAnnouncer(
         }
     }
 
-    /// <summary>Dials the peers that were found. Call about once a second, from one thread at a time.</summary>
+    /// <summary>
+    /// Loads the next torrent that <see cref="OnPeersFound"/> queued, and connects to its peers. Call about once a
+    /// second, not concurrently.
+    /// </summary>
     public void Update()
     {
         (RegisteredTorrent Torrent, IPEndPoint[] Peers) next;

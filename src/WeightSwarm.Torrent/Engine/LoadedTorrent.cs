@@ -61,14 +61,17 @@ internal sealed class LoadedTorrent
         }
     }
 
-    /// <summary>Marks pieces as already verified and reported. Call before adding the torrent to libtorrent.</summary>
+    /// <summary>
+    /// Marks pieces as verified, so that no <see cref="PieceVerified"/> is raised for them. Call before adding the
+    /// torrent to libtorrent.
+    /// </summary>
     public void Trust(RunLengthPieceMap have, bool checksFiles)
     {
         have.ToFlags().CopyTo(_reported, 0);
         _checking = checksFiles;
     }
 
-    /// <summary>Whether a range of pieces has one that is wanted and not verified.</summary>
+    /// <summary>Whether any piece in a range is wanted but not yet verified.</summary>
     public bool Lacks(RunLengthPieceMap priorities, int start, int end)
     {
         lock (_lock)
@@ -121,8 +124,7 @@ internal sealed class LoadedTorrent
     }
 
     /// <summary>
-    /// Ends a check of the torrent's files. Returns the verified pieces to report to callers, and whether a
-    /// torrent-finished event was deferred.
+    /// Ends a check. Returns the verified pieces to report, and whether <see cref="TorrentFinished"/> was deferred.
     /// </summary>
     public (List<int> Pieces, bool Finished) EndCheck(bool[] have)
     {
@@ -136,8 +138,8 @@ internal sealed class LoadedTorrent
     }
 
     /// <summary>
-    /// Whether a verified piece should be reported to callers now. While the files are being checked, reports wait
-    /// until the check ends.
+    /// Marks a piece as reported, and returns true if the caller must raise <see cref="PieceVerified"/>. Returns false
+    /// for a repeat, during an unload, or during a check, which reports its pieces when it ends.
     /// </summary>
     public bool TryAnnounce(int piece)
     {
@@ -156,7 +158,10 @@ internal sealed class LoadedTorrent
             return _checking || _isFrozen ? [] : CollectUnreported(have);
     }
 
-    /// <summary>Records that the download has finished. Returns true if the event should be published now.</summary>
+    /// <summary>
+    /// Records that the download has finished. Returns true if <see cref="TorrentFinished"/> must be raised now, or
+    /// false if it waits for the end of a check.
+    /// </summary>
     public bool Finish()
     {
         lock (_lock)
@@ -205,7 +210,7 @@ internal sealed class LoadedTorrent
     {
         if (Error is { Length: > 0 } error)
             throw new TorrentEngineException(
-                $"Torrent {Key} has stopped: {error}. Remove the cause, then check it again.");
+                $"Torrent {Key} has stopped: {error}. It stays stopped until its files are checked again.");
     }
 
     private List<int> CollectUnreported(bool[] have)

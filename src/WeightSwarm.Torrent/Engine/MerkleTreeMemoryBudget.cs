@@ -1,8 +1,8 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Limits the memory of the Merkle trees that libtorrent builds for the files it fetches: 4 to 8 MB per GB, whatever
-/// part of the file is wanted. Torrents wait their turn in order of arrival. Thread-safe.
+/// Limits the memory that libtorrent uses for Merkle trees. Each file being downloaded needs a tree of 4 to 8 MB per GB
+/// of its size, even if only a few of its pieces are wanted. Torrents wait in order of arrival. Thread-safe.
 /// </summary>
 internal sealed class MerkleTreeMemoryBudget(long maxBytes)
 {

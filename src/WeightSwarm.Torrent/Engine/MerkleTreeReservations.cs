@@ -1,8 +1,9 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Tracks which of a torrent's files may be downloaded within the <see cref="MerkleTreeMemoryBudget"/>. libtorrent
-/// keeps each one's Merkle tree until the torrent is unloaded. Guarded by the torrent's lock, except where noted.
+/// One torrent's share of the <see cref="MerkleTreeMemoryBudget"/>. A file is downloaded only once memory is reserved
+/// for its Merkle tree, which libtorrent keeps until the torrent is unloaded. Guarded by the torrent's lock, except
+/// where noted.
 /// </summary>
 internal sealed class MerkleTreeReservations(
     RegisteredTorrent owner, MerkleTreeMemoryBudget budget, TorrentMemoryLimits limits)
@@ -14,28 +15,24 @@ internal sealed class MerkleTreeReservations(
     /// <summary>A file's range of pieces, and the size of its Merkle tree.</summary>
     private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
 
-    /// <summary>Whether any of the torrent's files has been allowed to start downloading. Thread-safe.</summary>
+    /// <summary>Whether <see cref="Admit"/> has let any file start downloading. Thread-safe.</summary>
     public bool Any { get; private set; }
 
-    /// <summary>
-    /// Whether the torrent has reserved memory from the <see cref="MerkleTreeMemoryBudget"/>. Thread-safe.
-    /// </summary>
+    /// <summary>Whether the torrent has reserved any memory. Thread-safe.</summary>
     public bool UsesBudget => Interlocked.Read(ref _budgetedBytes) > 0;
 
     /// <summary>The time since the torrent first reserved memory for Merkle trees. Thread-safe.</summary>
     public TimeSpan TurnAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _turnStartedAt));
 
-    /// <summary>
-    /// The first piece of the next file whose download is waiting for memory for its Merkle tree; null if none.
-    /// </summary>
+    /// <summary>The first piece of the next file that is waiting for memory; null if none is.</summary>
     public int? NextWaitingPiece => _waiting.Count > 0 ? _waiting[0].Start : null;
 
     /// <summary>Whether all wanted pieces are in files that are waiting for Merkle tree memory.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>Reserves Merkle tree memory for wanted files; zeroes the priorities of those that must wait.</summary>
-    /// <param name="priorities">One byte per piece.</param>
-    /// <param name="isFetchingIn">Whether a range of pieces, given by start and end, has a wanted one.</param>
+    /// <summary>Reserves memory for the Merkle tree of each file that has pieces to download.</summary>
+    /// <param name="priorities">One byte per piece; set to 0 for the pieces of files that must wait for memory.</param>
+    /// <param name="isFetchingIn">Whether any piece from a start to an end index is wanted and missing.</param>
     /// <param name="firstPiece">Files are considered in order from this piece, wrapping around.</param>
     public void Admit(Span<byte> priorities, Func<int, int, bool> isFetchingIn, int firstPiece)
     {

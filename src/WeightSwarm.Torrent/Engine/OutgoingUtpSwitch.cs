@@ -28,17 +28,17 @@ internal sealed class OutgoingUtpSwitch(NativeTorrentSession session, TorrentEng
         Update();
     }
 
-    /// <summary>
-    /// Turns outgoing uTP off for five minutes after connections were lost abruptly. Peers would reject new uTP
-    /// connections as duplicates until the old ones time out.
-    /// </summary>
+    /// <summary>Turns outgoing uTP off for five minutes, after connections were lost abruptly.</summary>
     public void OnCutOff()
     {
         lock (_lock) _cutOffAt = Stopwatch.GetTimestamp();
         Update();
     }
 
-    /// <summary>Updates the outgoing uTP setting, ending any expired override. Call before connecting.</summary>
+    /// <summary>
+    /// Applies the uTP setting that is due now, since <see cref="Request"/> and <see cref="OnCutOff"/> last only for a
+    /// while. Call before connecting.
+    /// </summary>
     public void Update()
     {
         lock (_lock)

@@ -56,7 +56,7 @@ internal sealed class RegisteredTorrent
     public OnDiskMetainfo? Stored => _spec.Stored;
     public bool IsPrivate => _spec.Private;
 
-    /// <summary>The estimated memory while loaded; 0 for a torrent that cannot be unloaded.</summary>
+    /// <summary>The estimated memory while loaded; 0 for an always-loaded torrent, which no limit applies to.</summary>
     public long Bytes { get; }
 
     /// <summary>The torrent in libtorrent; null while it is unloading or idle.</summary>
@@ -273,7 +273,10 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Announces a loaded torrent in the DHT. Returns false if the caller must announce it instead.</summary>
+    /// <summary>
+    /// Announces the torrent in the DHT if it is loaded. Returns false if it is unloaded and so must be announced by
+    /// <see cref="IdleTorrentAnnouncer"/>.
+    /// </summary>
     public bool TryAnnounce(int externalPort)
     {
         lock (_lock)
@@ -283,10 +286,7 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>
-    /// Adds or removes a stub torrent that has only the info-hash. The stub lets libtorrent recognise encrypted
-    /// handshakes for this torrent while the real one is not loaded.
-    /// </summary>
+    /// <summary>Adds or removes the torrent's placeholder; see <see cref="EncryptedHandshakeResolver"/>.</summary>
     public void SetPlaceholder(bool isWanted)
     {
         lock (_lock)
@@ -297,9 +297,7 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>
-    /// Returns the bytes of memory used by Merkle trees of files that are no longer being downloaded.
-    /// </summary>
+    /// <summary>Returns the size in bytes of the Merkle trees of files that are no longer being downloaded.</summary>
     public long MeasureStaleTrees()
     {
         lock (_lock) return _loaded?.Fetched.MeasureStaleTrees(IsFetchingIn) ?? 0;

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Tracks the external TCP ports that routers last reported forwarding to this machine. One leads to the BitTorrent
-/// engine. The other leads to an additional local port, which the engine maps for another component.
+/// Tracks the external TCP ports that routers forward to two local ports: the torrent engine's own, and the other port
+/// given to <see cref="ITorrentEngine.MapPortAsync"/>.
 /// </summary>
 internal sealed class RouterPortMappingTracker
 {
@@ -28,9 +28,8 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Records that the router was asked to forward an additional local port along with the BitTorrent port.
-    /// <paramref name="others"/> are libtorrent's mapping ids for the additional port, and <paramref name="own"/> those
-    /// for the BitTorrent port.
+    /// Records a request to forward <paramref name="port"/>, with libtorrent's mapping numbers for it
+    /// (<paramref name="others"/>) and for the engine's port (<paramref name="own"/>).
     /// </summary>
     public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
     {
@@ -50,7 +49,6 @@ internal sealed class RouterPortMappingTracker
         }
     }
 
-    /// <summary>Records that a router forwards an external port to this machine.</summary>
     public void OnMapped(PortMappingKey mapping, int port)
     {
         lock (_lock) _mapped[mapping] = (port, ++_order);
@@ -71,8 +69,8 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Returns the external port that the router forwards to the engine, or to the additional local port if
-    /// <paramref name="isOther"/> is set; null if there is none.
+    /// Returns the external port forwarded to <see cref="OtherPort"/> if <paramref name="isOther"/> is set, or else to
+    /// the engine; null if there is none.
     /// </summary>
     public int? GetExternalPort(bool isOther)
     {

@@ -52,7 +52,7 @@ internal sealed class RunLengthPieceMap
         absent.Value == 0 && _runs.Any(run => run.Value != 0
             && Math.Max(start, Math.Max(run.Start, absent.Start)) < Math.Min(end, Math.Min(run.End, absent.End))));
 
-    /// <summary>Whether a piece in a range has a value other than 0 and is not flagged as present.</summary>
+    /// <summary>Whether any piece in a range is non-zero in this map but false in <paramref name="present"/>.</summary>
     public bool HasSetPieceMissingFrom(ReadOnlySpan<bool> present, int start, int end)
     {
         foreach (var run in _runs)

@@ -35,7 +35,6 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
 
     public void Touch() => Volatile.Write(ref _activeAt, time.GetTimestamp());
 
-    /// <summary>Records the current time as the last time that the torrent had pieces left to download.</summary>
     public void OnFetching() => Volatile.Write(ref _fetchingAt, time.GetTimestamp());
 
     /// <summary>

@@ -46,9 +46,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
     public RegisteredTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>
-    /// Finds a torrent that supports on-demand loading by any of its info-hashes; see <see cref="GetInfoHashes"/>.
-    /// </summary>
+    /// <summary>Finds one of the <see cref="Stored"/> torrents by a hash from <see cref="GetInfoHashes"/>.</summary>
     public RegisteredTorrent? FindByInfoHash(string infoHash) => _byInfoHash.GetValueOrDefault(infoHash);
 
     /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
@@ -160,7 +158,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
                 $"Piece {bad} of torrent {key} has priority {priorities[bad]}; it must be 0 to 7."));
     }
 
-    // A session without torrents closes incoming connections at once, so it gets one that nobody knows.
+    // A session without torrents closes incoming connections at once, so add one with a random info-hash.
     private void KeepAcceptingPeers()
     {
         if (_acceptsPeers) return;

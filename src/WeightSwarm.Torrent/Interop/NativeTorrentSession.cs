@@ -48,10 +48,12 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         NativeError error;
         var result = NativeMethods.ws_session_on_unknown_torrent(
             _handle, &OnUnknownTorrent, GCHandle<Action<string, IPEndPoint>>.ToIntPtr(_onUnknownTorrent), &error);
-        Check(result, &error, "watch for unknown torrents");
+        Check(result, &error, "enable on-demand loading of torrents");
     }
 
-    /// <summary>Returns a wrapper for the torrent with a numeric tag, even if it has not been added yet.</summary>
+    /// <summary>
+    /// Returns a wrapper for the torrent whose caller-chosen id is <paramref name="tag"/>, added or not.
+    /// </summary>
     public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
 
     /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>
@@ -60,7 +62,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         using var pins = new PinnedMemoryScope();
         NativeError error;
         var result = NativeMethods.ws_magnet_add(_handle, tag, pins.Pin(magnet), &error);
-        Check(result, &error, $"look for {magnet}");
+        Check(result, &error, $"add the magnet link {magnet}");
         return GetTorrent(tag);
     }
 
@@ -69,20 +71,21 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         using var pins = new PinnedMemoryScope();
         NativeError error;
         var result = NativeMethods.ws_session_apply(_handle, pins.Pin(settings), &error);
-        Check(result, &error, "apply settings");
+        Check(result, &error, "apply the torrent engine's settings");
     }
 
     public byte[] SaveState()
     {
         NativeError error;
         NativeBuffer state;
-        Check(NativeMethods.ws_session_save_state(_handle, &state, &error), &error, "save the engine's state");
+        Check(NativeMethods.ws_session_save_state(_handle, &state, &error), &error, "save the torrent engine's state");
         return CopyAndFree(&state);
     }
 
     /// <summary>
-    /// Binds outgoing TCP to an interface (empty blocks it); connections to 127.0.0.0/8 use the loopback address. Given
-    /// an interface, also disconnects and forgets all peers. The first call must precede adding any torrent.
+    /// Sends outgoing TCP through <paramref name="device"/>, and disconnects and forgets all peers. An empty device
+    /// blocks outgoing TCP instead. Connections to 127.0.0.0/8 always come from <paramref name="loopback"/>. The first
+    /// call must precede adding any torrent.
     /// </summary>
     public void Bind(string device, IPAddress loopback)
     {
@@ -101,20 +104,20 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     public void Pause()
     {
         NativeError error;
-        Check(NativeMethods.ws_session_pause(_handle, &error), &error, "pause the engine");
+        Check(NativeMethods.ws_session_pause(_handle, &error), &error, "pause the torrent engine");
     }
 
     public void Resume()
     {
         NativeError error;
-        Check(NativeMethods.ws_session_resume(_handle, &error), &error, "resume the engine");
+        Check(NativeMethods.ws_session_resume(_handle, &error), &error, "resume the torrent engine");
     }
 
     /// <summary>Waits indefinitely for alerts. Returns false if woken without any.</summary>
     public bool WaitForAlerts()
     {
         NativeError error;
-        return Check(NativeMethods.ws_wait_alerts(_handle, -1, &error), &error, "wait for alerts") > 0;
+        return Check(NativeMethods.ws_wait_alerts(_handle, -1, &error), &error, "wait for libtorrent's alerts") > 0;
     }
 
     /// <summary>Returns the pending alerts, which are valid until the next call.</summary>
@@ -122,28 +125,28 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     {
         NativeError error;
         NativeAlert* alerts;
-        var count = Check(NativeMethods.ws_pop_alerts(_handle, &alerts, &error), &error, "read alerts");
+        var count = Check(NativeMethods.ws_pop_alerts(_handle, &alerts, &error), &error, "read libtorrent's alerts");
         return new ReadOnlySpan<NativeAlert>(alerts, count);
     }
 
     public void Wake()
     {
         NativeError error;
-        Check(NativeMethods.ws_wake(_handle, &error), &error, "wake the alert reader");
+        Check(NativeMethods.ws_wake(_handle, &error), &error, "interrupt the wait for libtorrent's alerts");
     }
 
     public static string[] GetCounterNames()
     {
         NativeError error;
         NativeBuffer names;
-        Check(NativeMethods.ws_counter_names(&names, &error), &error, "read the counter names");
+        Check(NativeMethods.ws_counter_names(&names, &error), &error, "list the torrent engine's counters");
         return Encoding.UTF8.GetString(CopyAndFree(&names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     public void PostCounters()
     {
         NativeError error;
-        Check(NativeMethods.ws_post_counters(_handle, &error), &error, "read the counters");
+        Check(NativeMethods.ws_post_counters(_handle, &error), &error, "read the torrent engine's counters");
     }
 
     public int[] MapPort(int port)
@@ -186,7 +189,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         fixed (byte* bytes = key)
         {
             NativeError error;
-            Check(NativeMethods.ws_dht_get_peers(_handle, bytes, &error), &error, "look up in the DHT");
+            Check(NativeMethods.ws_dht_get_peers(_handle, bytes, &error), &error, "look up peers in the DHT");
         }
     }
 
