@@ -28,7 +28,10 @@ internal sealed class CliSession(
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
     public InvokingSudoUser? Caller => field ??= InvokingSudoUser.Find(terminal.Environment, IsRoot);
 
-    /// <summary>The invoking user's environment, even under sudo. Locates their token, caches and desktop.</summary>
+    /// <summary>
+    /// Reads the invoking user's environment variables, even under sudo. Use it to find that user's Hugging Face token,
+    /// model caches and desktop session.
+    /// </summary>
     public Func<string, string?> CallerEnvironment => Caller is { } caller ? caller.GetVariable : terminal.Environment;
 
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
@@ -48,14 +51,13 @@ internal sealed class CliSession(
     public void BeginChange(string check) =>
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
 
-    /// <summary>Connects to the selected daemon.</summary>
     /// <exception cref="CliException">The daemon is unreachable.</exception>
     public Task<DaemonConnection> ConnectAsync() =>
         DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
 
     /// <summary>
-    /// Prints the result on stdout, as one JSON object with <c>--json</c> and as text otherwise.
-    /// <paramref name="schema"/> is the command's part of the schema name.
+    /// Prints the result on stdout, as text or, with <c>--json</c>, as one JSON object whose "schema" field is
+    /// <c>weightswarm.SCHEMA/1</c>.
     /// </summary>
     public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
     {
@@ -90,6 +92,5 @@ internal sealed class CliSession(
         if (!json) PrintMessage(message);
     }
 
-    /// <summary>Prints a message on stderr.</summary>
     public void PrintMessage(string message) => terminal.CreateErrorOutput().Line(message);
 }

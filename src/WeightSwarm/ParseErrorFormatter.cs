@@ -24,25 +24,25 @@ internal static class ParseErrorFormatter
         return $"{string.Join(' ', words).TrimEnd('.')}: {help}";
     }
 
-    private static IReadOnlyList<string> Suggest(string typed, CommandResult at)
+    private static IReadOnlyList<string> Suggest(string input, CommandResult at)
     {
-        if (typed.StartsWith('-')) return NameSuggestions.Find(typed.Split('=')[0], ListOptions(at));
+        if (input.StartsWith('-')) return NameSuggestions.Find(input.Split('=')[0], ListOptions(at));
         if (at.Command.Subcommands.Count == 0) return [];
         var here = ListSubcommands(at.Command, GetPath(at), recursive: false).ToList();
         var everywhere = ListSubcommands(GetAncestors(at).Last().Command, [], recursive: true).ToList();
         // Prefer exact matches at any level: "join" more likely means "network join" than "jobs".
-        return new[] { FindExactMatches(typed, here), FindExactMatches(typed, everywhere), here, everywhere }
-            .Select(commands => Suggest(typed, commands)).FirstOrDefault(near => near.Count > 0) ?? [];
+        return new[] { FindExactMatches(input, here), FindExactMatches(input, everywhere), here, everywhere }
+            .Select(commands => Suggest(input, commands)).FirstOrDefault(near => near.Count > 0) ?? [];
     }
 
     private static IEnumerable<(string Word, string FullName)> FindExactMatches(
-        string typed, IEnumerable<(string Word, string FullName)> commands) =>
-        commands.Where(group => group.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
+        string input, IEnumerable<(string Word, string FullName)> commands) =>
+        commands.Where(group => group.Word.Equals(input, StringComparison.OrdinalIgnoreCase));
 
-    private static IReadOnlyList<string> Suggest(string typed, IEnumerable<(string Word, string FullName)> commands)
+    private static IReadOnlyList<string> Suggest(string input, IEnumerable<(string Word, string FullName)> commands)
     {
         var byWord = commands.ToLookup(group => group.Word, group => group.FullName);
-        return [.. NameSuggestions.Find(typed, byWord.Select(group => group.Key)).SelectMany(word => byWord[word])
+        return [.. NameSuggestions.Find(input, byWord.Select(group => group.Key)).SelectMany(word => byWord[word])
             .Distinct()];
     }
 

@@ -31,7 +31,7 @@ internal sealed record Terminal
 
     public required TimeProvider Clock { get; init; }
 
-    /// <summary>The path by which this program was run, if the shell does not find it by name.</summary>
+    /// <summary>Returns this program's full path if it is not on PATH; otherwise null.</summary>
     public Func<string?> FindProgramPath { get; init; } = () => null;
 
     /// <summary>Adds sudo, <c>--state</c> and so on to commands suggested in messages; null disables that.</summary>

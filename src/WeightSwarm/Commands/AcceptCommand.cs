@@ -3,14 +3,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>accept N</c>: removes a rule created by <c>decline</c>.</summary>
+/// <summary>
+/// <c>accept N</c>: removes rule N of <c>decline</c>, so that this node may store the models it matched.
+/// </summary>
 internal static class AcceptCommand
 {
     public static Command Create(CommandLine commandLine)
     {
         var number = new Argument<uint>("N")
         {
-            Description = "Rule number, as listed by 'declined'",
+            Description = "Number of the rule to remove, as listed by 'weightswarm declined'",
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
@@ -19,7 +21,7 @@ internal static class AcceptCommand
                 return 0;
             },
         };
-        var command = new Command("accept", "Remove a 'decline' rule (for proposals, see 'proposals accept')")
+        var command = new Command("accept", "Stop declining models (for proposals, see 'proposals accept')")
         {
             number,
         };

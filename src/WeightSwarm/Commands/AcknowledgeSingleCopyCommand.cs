@@ -2,19 +2,21 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>acknowledge single-copy</c>: accepts that a node on its own has one copy of each model.</summary>
+/// <summary>
+/// <c>acknowledge single-copy</c>: stops a node with no peers from warning that each model has only one copy.
+/// </summary>
 internal static class AcknowledgeSingleCopyCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var undo = new Option<bool>("--undo") { Description = "Report single copies as a problem again" };
+        var undo = new Option<bool>("--undo") { Description = "Turn the warning back on" };
         var singleCopy = new Command(
-            "single-copy", "Accept having one copy of each model, until another node joins; damage is still reported")
+            "single-copy", "Stop the warning until another node joins; damage and loss are still reported")
         {
             undo,
         };
         commandLine.Bind(singleCopy, parsed => parsed.GetValue(undo), RunAsync);
-        return new Command("acknowledge", "Accept having a single copy, so that new problems stand out") { singleCopy };
+        return new Command("acknowledge", "Stop warning that each model has only one copy") { singleCopy };
     }
 
     private static async Task<ExitCode> RunAsync(bool undo, CliSession session)
@@ -28,7 +30,7 @@ internal static class AcknowledgeSingleCopyCommand
             text => text.Hanging("", reply.Acknowledged
                 ? "Having a single copy is no longer reported as a problem, until another node joins. Damage and " +
                     "loss are still reported, and `weightswarm health` still shows the risk."
-                : "Having a single copy is reported as a problem again."));
+                : "From now on, having a single copy is reported as a problem again."));
         return ExitCode.Ok;
     }
 }

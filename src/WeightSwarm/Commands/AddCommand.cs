@@ -209,7 +209,6 @@ internal static class AddCommand
         DaemonConnection daemon, CliSession session, Options options, string path) =>
         FollowAsync(session, () => daemon.Client.Add(CreateRequest(options, path), daemon.Streaming()));
 
-    /// <summary>Shows progress while a model is added, and returns the result.</summary>
     public static Task<AddResult> FollowAsync(CliSession session, Func<AsyncServerStreamingCall<AddEvent>> start)
     {
         session.AfterInterrupt = "run the same command again to resume";

@@ -34,7 +34,8 @@ internal static class AdoptLocalModelsCommand
         };
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Do not ask; without a MODEL, share every model the network lacks, except private ones",
+            Description = "Share without asking for confirmation; if no MODEL is given, share every model that needs " +
+                "more copies, except private ones",
         };
         var licence = new Option<string>("--licence", "--license")
         {
@@ -68,13 +69,13 @@ internal static class AdoptLocalModelsCommand
         var skipped = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
         foreach (var row in skipped) session.PrintHint(row.SkipNotice);
-        var opener = new FolderAccessGranter(session, machine, options.Yes);
+        var granter = new FolderAccessGranter(session, machine, options.Yes);
         var (wanted, skipCode) = SelectModels(
-            rows.RemoveRange(skipped), options, survey.PrivateNetwork, opener.CanOffer, session);
+            rows.RemoveRange(skipped), options, survey.PrivateNetwork, granter.CanOffer, session);
         if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
             skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
-        if (opener.CanOffer) await opener.OpenForReadingAsync(ListUnreadable(wanted));
+        if (granter.CanOffer) await granter.OpenForReadingAsync(ListUnreadable(wanted));
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddedModelsReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? skipCode : code;
@@ -88,9 +89,9 @@ internal static class AdoptLocalModelsCommand
     }
 
     /// <summary>
-    /// Lists the folders that the service needs read access to, each with the model files in it. For another program's
-    /// cache this is the whole cache, because future models will be stored there too. For a folder that the user named
-    /// it is only the model's own path, because the folder may contain unrelated files.
+    /// Groups the model files that the system service cannot read by the path to grant it access to. That path is the
+    /// whole of another program's cache, because future models will be stored there too. In a folder that the user
+    /// named it is only the model's own folder or file, because the rest may be unrelated.
     /// </summary>
     private static IEnumerable<(string, IEnumerable<string>)> ListUnreadable(
         IEnumerable<DiscoveredModelRow> rows) =>
@@ -117,7 +118,7 @@ internal static class AdoptLocalModelsCommand
         };
         if (options.Scan)
             foreach (var model in request.Models) model.OllamaSetup = null;
-        // A token sends every new model's name to Hugging Face, so use it only before publishing unnamed models.
+        // A token makes the daemon send new models' names to Hugging Face; only models not named by the user need that.
         if (!options.Scan && !selection.Models.All(selection.IsNamed))
             request.Token = HuggingFaceTokenFinder.Find(session, isOtherHub: false);
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
@@ -130,7 +131,7 @@ internal static class AdoptLocalModelsCommand
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
     private static (ImmutableArray<DiscoveredModelRow> Rows, ExitCode Code) SelectModels(
-        ImmutableArray<DiscoveredModelRow> rows, Options options, bool isPrivateNetwork, bool canOpen,
+        ImmutableArray<DiscoveredModelRow> rows, Options options, bool isPrivateNetwork, bool canGrant,
         CliSession session)
     {
         var isNamed = options.Models.Length > 0;
@@ -138,8 +139,8 @@ internal static class AdoptLocalModelsCommand
         if (!shouldAsk && !isNamed && !options.Yes)
             throw new CliException(
                 ExitCode.Usage, "usage",
-                "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
-                "lists them");
+                "specify the models to share, or use --yes to share all that need more copies; 'weightswarm adopt " +
+                "--scan' lists them");
         rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);
         // In a script, the daemon's errors report what prevents sharing a named model.
         if (isNamed && !shouldAsk) return (rows, ExitCode.Ok);
@@ -147,7 +148,7 @@ internal static class AdoptLocalModelsCommand
         foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
         rows = rows.RemoveRange(unknown);
         if (!shouldAsk) return (rows, ExitCode.Ok);
-        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0 && !canOpen).ToList();
+        var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0 && !canGrant).ToList();
         foreach (var same in unreadable.GroupBy(row => row.Status.Unreadable))
             session.PrintMessage($"{string.Join(", ", same.Select(row => row.Title).Distinct())}: {same.Key}");
         rows = rows.RemoveRange(unreadable);
@@ -184,7 +185,7 @@ internal static class AdoptLocalModelsCommand
         return (results, worst);
     }
 
-    /// <summary>Explains why requested models are skipped. Returns whether one is incomplete.</summary>
+    /// <summary>Prints why each model is skipped. Returns false if the only reason is "already shared".</summary>
     private static bool ExplainSkipped(CliSession session, IEnumerable<DiscoveredModelRow> rows)
     {
         var isIncomplete = false;

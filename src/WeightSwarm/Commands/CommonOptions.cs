@@ -11,7 +11,6 @@ internal static class CommonOptions
         Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
     };
 
-    /// <summary>The --files option, which selects a subset of a model's files.</summary>
     public static Option<string[]> Files() => new("--files")
     {
         Description = "Only files whose relative path matches (* within a folder, ** across folders); may be repeated",
@@ -48,7 +47,8 @@ internal static class CommonOptions
     public static Option<ulong> Deadline() => new("--deadline")
     {
         Description =
-            "After this time, such as 36h or 7d, delete excess data without waiting for other nodes to copy it",
+            "After this time, such as 36h or 7d, delete the data being handed over even if other nodes have not " +
+            "copied it yet",
         HelpName = "DURATION",
         CustomParser = ParseDuration,
     };

@@ -44,11 +44,13 @@ internal static class CuratorCommand
         });
         var term = new Option<ulong>("--for")
         {
-            Description = "How long the rights last, such as 365d; added models stay afterwards (default: no expiry)",
+            Description = "How long the node may add models, such as 365d; its models then stay in the catalogue " +
+                "(default: no expiry)",
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };
-        var command = new Command("add", "Let a node add models, or change its limits (requires the founder's key)")
+        var command = new Command(
+            "add", "Let a node add models, or change its scope, budget or expiry (requires the founder's key)")
         {
             node, scope, budget, term,
         };
@@ -63,8 +65,8 @@ internal static class CuratorCommand
         var node = CreateNodeArgument();
         var since = new Option<ulong>("--since")
         {
-            Description = "Drop models added since TIME, such as 2027-03-01T12:00Z, if the key was stolen (default: " +
-            "the founder takes over all of the curator's models)",
+            Description = "Also remove the models that the curator added since TIME, such as 2027-03-01T12:00Z; use " +
+                "this if its key was stolen (default: all stay in the catalogue, under the founder's name)",
             HelpName = "TIME",
             CustomParser = ParseTime,
         };
@@ -114,8 +116,8 @@ internal static class CuratorCommand
         var reply = await daemon.Client.RemoveCuratorAsync(
             new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
         session.PrintMessage(
-            $"{Plural.Format(reply.TakenOver, "model")} taken over by the founder, {reply.Dropped} dropped from the " +
-            "catalogue; no copies were deleted");
+            $"{Plural.Format(reply.TakenOver, "model")} kept under the founder's name, {reply.Dropped} dropped from " +
+            "the catalogue; no copies were deleted");
         return Print(session, reply);
     }
 

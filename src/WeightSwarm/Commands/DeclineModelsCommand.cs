@@ -24,12 +24,13 @@ internal static class DeclineModelsCommand
         });
         var name = CreateTextOption("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
         var hazard = CreateTextOption(
-            "--hazard", "LABEL", "Match by hazard: contains-pickle, dangerous-pickle, contains-code");
+            "--hazard", "LABEL",
+            "Match models that may run code when loaded: contains-pickle, dangerous-pickle, contains-code");
         hazard.CompletionSources.Add(
             "contains-pickle", "dangerous-pickle", "contains-code", "unknown", "safe-formats-only");
         var reason = CreateTextOption("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
         var command = new Command(
-            "decline", "Refuse to store models by licence, size, name or hazard; all given conditions must match")
+            "decline", "Add a rule for models that this node must not store; a model must match every condition given")
         {
             licence, larger, name, hazard, reason,
         };

@@ -12,7 +12,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>doctor</c>: diagnoses problems and suggests fixes, even if the daemon is unreachable.</summary>
 internal static class DoctorCommand
 {
-    private const string NetworkUnchecked = "the network, donations, ports and clock";
+    private const string NetworkUnchecked = "the network, donated folders, ports and clock";
 
     // A daemon with a hung disk is slow to respond.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(40);

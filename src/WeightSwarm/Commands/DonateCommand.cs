@@ -5,7 +5,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>donate [SIZE [PATH]]</c>: donates disk space, reclaims it with size 0, or shows the donations.</summary>
+/// <summary>
+/// <c>donate [SIZE [PATH]]</c>: donates disk space, takes it back (size 0), or lists the donated folders.
+/// </summary>
 internal static class DonateCommand
 {
     /// <param name="Size">The size and folder; null to only show the donations.</param>
@@ -19,8 +21,8 @@ internal static class DonateCommand
     {
         var size = new Argument<string>("SIZE")
         {
-            Description = "Amount to donate: a size such as 500GB, or 50% or 'all' of the free space; 0 hands the " +
-            "data over to other nodes and empties the folder; omit it to show current donations",
+            Description = "Space to donate: a size (500GB) or a share of the free space (50%, all). 0 moves the data " +
+                "to other nodes and empties the folder. Omit SIZE to list the donated folders",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var path = new Argument<string>("PATH")
@@ -34,7 +36,7 @@ internal static class DonateCommand
         var takeOver = CreateTakeOverOption();
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Under sudo, grant the system service access to PATH without asking",
+            Description = "Give the system service access to PATH without asking (requires sudo)",
         };
         var command = new Command("donate", "Donate disk space, resize a donation, or take it back")
         {

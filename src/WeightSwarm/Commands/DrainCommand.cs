@@ -15,7 +15,7 @@ internal static class DrainCommand
     {
         var deadline = CommonOptions.Deadline();
         var yes = new Option<bool>("--yes", "-y") { Description = "Start without asking for confirmation" };
-        var command = new Command("drain", "Hand over all data stored for the network, then delete it")
+        var command = new Command("drain", "Move all data in the donated folders to other nodes")
         {
             deadline, yes,
             CreateSubcommand(commandLine, "show", "Show the progress of a drain", DrainAction.Show),

@@ -30,7 +30,8 @@ internal static class EnvCommand
     {
         var tool = new Argument<string?>("TOOL")
         {
-            Description = "Tool to configure (default: the variables most tools read, for eval \"$(weightswarm env)\")",
+            Description = "Tool to print settings for. Omit it to print the variables that most tools read, and " +
+                "apply them with eval \"$(weightswarm env)\"",
             Arity = ArgumentArity.ZeroOrOne,
         };
         tool.AcceptOnlyFromAmong([.. _tools.Select(one => one.Tool)]);
@@ -65,9 +66,8 @@ internal static class EnvCommand
         if (!session.Terminal.OutIsTerminal) return ExitCode.Ok;
         session.PrintHint(hub.Length > 0
             ? $"Requests for uncatalogued models go to {hub}, with your Hugging Face token if you have one."
-            : "Only catalogued models will load. To get the others from Hugging Face, set hub.fallback: add "
-                + "fallback = \"https://huggingface.co\" under [hub] in the configuration, and run "
-                + "'weightswarm config reload'.");
+            : "Only catalogued models will load. To get the others from Hugging Face, set hub.fallback: add fallback " +
+                "= \"https://huggingface.co\" under [hub] in the configuration, and run 'weightswarm config reload'.");
         return ExitCode.Ok;
     }
 

@@ -42,7 +42,7 @@ internal static class ExportCommand
         var model = CommonOptions.Model();
         var folder = new Argument<string?>("DIR")
         {
-            Description = "The program's model folder (default: its standard location)",
+            Description = "Model folder of the program named by --to (default: its standard location)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var to = new Option<string>("--to")
@@ -56,7 +56,7 @@ internal static class ExportCommand
         var files = CommonOptions.Files();
         var copy = new Option<bool>("--copy")
         {
-            Description = "Copy files instead of linking them (required for another file system)",
+            Description = "Copy files instead of linking them (required if DIR is on another file system)",
         };
         var command = new Command("export", "Link a model into Ollama, LM Studio or the Hugging Face cache")
         {
@@ -124,7 +124,7 @@ internal static class ExportCommand
             {
             }
             return model.InPlace
-                ? $"your own files are not repaired, but `weightswarm restore {name} DIR` fetches an intact copy"
+                ? $"the node never changes your own files, but `weightswarm restore {name} DIR` fetches an intact copy"
                 : "the node will repair it if another node has a copy: run this command again in a moment";
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
@@ -161,7 +161,7 @@ internal static class ExportCommand
                     : outcome.Linked > 0 ? "no second copy was made" : "all already present";
                 text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
                     + $"{ByteSize.FormatCompact(bytes)}, {how}");
-                if (outcome.OwnersFilesCopied > 0)
+                if (outcome.UserFilesCopied > 0)
                     text.Line(
                         "Your own large files were copied, because an edit through a hard link would change the "
                         + "originals. Files that belong to you and are read-only are linked instead.");

@@ -16,8 +16,8 @@ internal static class FindCommand
         var query = new Argument<string>("WHAT")
         {
             Description =
-                "A current or former name, a commit, a SHA-256, a magnet link, a dead URL, a file name, or a local " +
-                "file",
+                "A model's current or former name, commit, magnet link or old download URL; the name or SHA-256 of " +
+                "one of its files; or the path of a local file to match by content",
         };
         var command = new Command("find", "Find a lost model, revision or file in the network, and show how to get it")
         {
@@ -44,8 +44,7 @@ internal static class FindCommand
             throw new CliException(
                 ExitCode.Usage, "usage",
                 $"'{query}' is a folder: run `weightswarm adopt {ShellQuoting.Quote(query)}` to see whether the " +
-                $"network " +
-                "has it");
+                "network has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => CliFileHasher.ComputeAsync(query, report, session.Cancellation));

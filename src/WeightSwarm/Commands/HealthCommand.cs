@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>health [MODEL]</c>: shows each model's number of copies and risk level.</summary>
 internal static class HealthCommand
 {
-    // Best first. Any level after "thin" makes the command exit with BelowThin.
+    // Best first. Any level after "thin" makes the command fail.
     private static readonly string[] _risks = ["safe", "thin", "endangered", "critical", "lost"];
 
     public static Command Create(CommandLine commandLine)

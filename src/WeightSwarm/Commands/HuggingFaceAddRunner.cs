@@ -74,7 +74,7 @@ internal static class HuggingFaceAddRunner
         return await FetchAsync(daemon, session, requests, []);
     }
 
-    /// <summary>Creates a request to add a required model, with all files of its latest revision.</summary>
+    /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>
     public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
@@ -125,7 +125,8 @@ internal static class HuggingFaceAddRunner
     private static CliException CreateInterruptError(JobInfo[] unfinished) => new(
         ExitCode.Interrupted, "interrupted", unfinished switch
         {
-            [] => "interrupted: a download that has already started is still published; check with 'weightswarm jobs'",
+            [] => "interrupted: if a download has started, the daemon finishes it and publishes the model; check " +
+                "with 'weightswarm jobs'",
             [var job] => $"the daemon keeps downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
                 + $"progress, and 'weightswarm jobs cancel {job.Number}' cancels it",
             _ => "the daemon keeps downloading these models and will publish them; 'weightswarm jobs' shows progress. "
@@ -213,8 +214,7 @@ internal static class HuggingFaceAddRunner
                 ExitCode.Usage, "usage",
                 isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
                     : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
-                        "files " +
-                        "from Hugging Face");
+                        "files from Hugging Face");
         if (isTorrent)
             return new AddRequest
             {

@@ -49,8 +49,8 @@ internal static class LabelsCommand
             CreateLabelOption(
                 "--site", "Where the node is; use the same name for nodes that one fire or power cut would affect"));
         var (asn, country) = (CreateAsnOption(), CreateLabelOption("--country", "Country code, such as DE", "CODE"));
-        var command = new Command("set", "Set this node's owner and location; copies with the same operator or site " +
-            "count as one, and the network spreads copies across internet providers and countries")
+        var command = new Command("set", "Set this node's labels; copies on nodes with the same operator or site " +
+            "count as one copy, and the network spreads copies across internet providers and countries")
         {
             name, site, asn, country,
         };

@@ -82,7 +82,8 @@ internal static class LimitsCommand
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var when = CreateWhenOption("Remove only the rule for these times (default: all limits and the monthly cap)");
+        var when = CreateWhenOption("Remove only the limits that were set with --when TIMES (default: all limits and " +
+            "the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
         commandLine.Bind(command, parsed => parsed.GetValue(when) ?? [], ClearAsync);
         return command;

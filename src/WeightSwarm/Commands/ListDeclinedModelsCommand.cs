@@ -8,7 +8,8 @@ internal static class ListDeclinedModelsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("declined", "List this node's decline rules; 'accept N' removes one");
+        var command = new Command("declined", "List this node's decline rules; each describes models that it must " +
+            "not store, and 'weightswarm accept N' removes one");
         commandLine.Bind(command, RunAsync);
         return command;
     }

@@ -60,7 +60,7 @@ internal static class LsCommand
         UncataloguedModelHints.WriteHint(text, reply.Models);
     }
 
-    /// <summary>Formats how much of a model this node stores, and whether in the user's own folder.</summary>
+    /// <summary>Formats the HERE column, such as "3 of 8 parts" or "all, your folder".</summary>
     private static string FormatLocalShare(ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";

@@ -53,9 +53,8 @@ internal static class MissingModelDependencies
         {
             session.PrintMessage(
                 $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs " +
-                $"{ModelDependencyFormatter.FormatName(needed)}, " +
-                "which cannot " +
-                $"be added: {DaemonErrorMapper.From(e).Message}");
+                $"{ModelDependencyFormatter.FormatName(needed)}, which cannot be added: " +
+                $"{DaemonErrorMapper.From(e).Message}");
             return null;
         }
     }

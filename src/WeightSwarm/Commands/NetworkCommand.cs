@@ -78,13 +78,12 @@ internal static class NetworkCommand
 
     private static IEnumerable<string> GetSuccessorWarnings(LeavePreview current)
     {
-        yield return "The new network gets the catalogue and the rules, but no members or curators. Members keep " +
-            "their copies when they join it with a new invite.";
+        yield return "The new network gets the catalogue and the rules, but no members or curators. The current " +
+            "members need a new invite, and keep their copies when they join.";
         if (current.Curators.Count > 0)
-            yield return $"The nodes allowed to add models (curators) were " +
-                $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. " +
-                "To add one " +
-                "again after it has joined: weightswarm network curator add NODE";
+            yield return "The nodes allowed to add models (curators) were " +
+                $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To add one again after " +
+                "it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)
             yield return "This node has not finished syncing with another member, so its catalogue may be out of date.";
     }
@@ -93,7 +92,7 @@ internal static class NetworkCommand
     {
         if (current.Private)
             yield return "The network you are leaving is private. Its models are shared in the new one only if you " +
-                "offer them or the new catalogue also lists them.";
+                "offer them to its catalogue or it already lists them.";
     }
 
     /// <summary>
@@ -125,7 +124,9 @@ internal static class NetworkCommand
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
-    /// <summary>Runs plain <c>network</c>: shows the network and hints. Succeeds even if none is joined.</summary>
+    /// <summary>
+    /// Runs <c>network</c> without a subcommand. Unlike <c>network show</c>, succeeds if the node has no network.
+    /// </summary>
     private static async Task<ExitCode> ShowWithHintsAsync(CliSession session)
     {
         using var daemon = await session.ConnectAsync();
@@ -151,14 +152,14 @@ internal static class NetworkCommand
         var copies = CommonOptions.Copies("Number of copies to keep of each model, 1 to 64 (default: 5)");
         var timings = new Option<string>("--pace")
         {
-            Description = "Timing profile, which sets delays such as when an offline node is replaced: 'real', or " +
-            "'drill' to try things out in minutes (default: real)",
+            Description = "Timing profile, such as how long to wait before replacing an offline node's copies: " +
+                "'real' for normal use, or 'drill' to shorten the waits to minutes for testing (default: real)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("real", "drill");
         var domains = new Option<string>("--domains")
         {
-            Description = "Which copies count as independent: those that differ in subnet, operator and site " +
-            "('subnet'), or any on different nodes ('node') (default: subnet)",
+            Description = "How to count copies: with 'subnet', copies that share a subnet, operator or site count as " +
+                "one; with 'node', every node's copy counts (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
         var slice = CommonOptions.WithSizeParser(new Option<ulong>("--slice")
@@ -205,8 +206,8 @@ internal static class NetworkCommand
         };
         var at = new Option<string[]>("--at")
         {
-            Description = "Also look for a member at this address or DNS name (default port: 6890), and remember " +
-            "it; the option may be repeated",
+            Description = "Address or DNS name of a network member to try, and remember, besides those in the invite " +
+                "(default port: 6890); may be repeated",
             HelpName = "HOST:PORT",
         };
         var (all, includePrivate) = OfferModelsCommand.CreateAllOptions("--offer-all");

@@ -54,8 +54,8 @@ internal static class NetworkLeaveCommand
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
-            yield return $"Warning: this node has the last online copy of {Plural.Format((ulong)count, "model")}, " +
-                "which that network will be unable to restore:";
+            yield return $"Warning: this node has the last online copy of {Plural.Format((ulong)count, "model")}. " +
+                "Once it leaves, the other members cannot restore:";
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
             if (count > maxListed) yield return $"  and {count - maxListed} more (use --wide to list all)";
         }

@@ -14,11 +14,12 @@ internal static class OfferModelsCommand
     {
         var models = new Argument<string[]>("MODEL")
         {
-            Description = "Models to offer; if omitted, list them and, on a terminal, ask which to offer",
+            Description = "Models to offer to the catalogue; omit to list the candidates and, on a terminal, choose " +
+                "among them",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var command = new Command("offer", "Offer local models for the network's catalogue")
+        var command = new Command("offer", "Ask for models on this node to be added to the network's catalogue")
         {
             models, all, includePrivate,
         };
@@ -31,7 +32,8 @@ internal static class OfferModelsCommand
     {
         var all = new Option<bool>(name)
         {
-            Description = "Offer every model on this node, except withdrawn ones and those from a private network",
+            Description = "Offer all of this node's models to the catalogue, except withdrawn ones and those from a " +
+                "private network",
         };
         var includePrivate = new Option<bool>("--include-private")
         {
@@ -54,18 +56,22 @@ internal static class OfferModelsCommand
             IncludePrivate = parsed.GetValue(includePrivate),
         };
 
-    /// <summary>After joining or creating a network, asks which local models to submit, or prints a hint.</summary>
+    /// <summary>
+    /// After joining or creating a network, asks which local models to offer to its catalogue. If it cannot ask, prints
+    /// how to offer them later.
+    /// </summary>
     public static async Task FollowUpAsync(DaemonConnection daemon, CliSession session, bool mayAsk)
     {
         if (session.Json) return;
         session.AfterInterrupt =
-            "the node is now in the new network; run 'weightswarm network offer' to offer its models";
+            "this node is now in the new network; run 'weightswarm network offer' to offer your models to the " +
+            "catalogue";
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
             CatalogueSubmissionReport.WriteSummary(
                 session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
-        else session.PrintHint("To offer the models on this node that the network lacks: weightswarm network offer");
+        else session.PrintHint("To offer this node's models to the catalogue: weightswarm network offer");
     }
 
     private static async Task<ExitCode> RunAsync(OfferSelection? selection, CliSession session)

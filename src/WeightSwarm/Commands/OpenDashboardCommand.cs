@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>open</c>: opens the dashboard in a browser with a link that allows changes.</summary>
+/// <summary><c>open</c>: opens the dashboard in a browser, with a one-time link that signs the user in.</summary>
 internal static class OpenDashboardCommand
 {
     // Run in the background and discard the output: the browser may not return until it is closed.

@@ -13,8 +13,8 @@ internal static class PasswordPrompt
             return await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation)
                 ?? throw new CliException(
                     ExitCode.Usage, "usage",
-                    "standard input has no password: run the command on a terminal (in a container, with exec -it), "
-                    + "or pipe the password into it");
+                    "no password was given on standard input: run the command on a terminal (in a container, with " +
+                    "exec -it), or pipe the password into it");
         var password = await AskAsync(session, "New password: ");
         return password == await AskAsync(session, "Repeat it: ") ? password : throw new CliException(
             ExitCode.Usage, "usage", "the two passwords differ, so nothing was changed: run the command again");

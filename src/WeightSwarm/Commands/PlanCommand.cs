@@ -16,8 +16,8 @@ internal static class PlanCommand
         var whatIf = new Option<string>("--what-if")
         {
             Description =
-                $"Simulate a scenario and show its effect on the models and on every node's plan: " +
-                $"{WhatIfArgumentValidator.Forms}",
+                "Simulate a scenario and show how many copies each model would have and how much data would be " +
+                $"copied: {WhatIfArgumentValidator.Forms}",
             HelpName = "QUESTION",
         };
         whatIf.Validators.Add(result =>

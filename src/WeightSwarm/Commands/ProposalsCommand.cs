@@ -28,7 +28,7 @@ internal static class ProposalsCommand
     private static Command CreateAccept(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: as proposed)");
+        var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: the number in the proposal)");
         var command = new Command("accept", "Add a proposed model to the catalogue (requires permission to add models)")
         {
             model, copies,

@@ -246,7 +246,7 @@ internal static class RestoreCommand
                 return IsGiven(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";
             if (hasFolder) return "--drill takes no DIR; use --into to choose where its temporary folder goes";
             return IsGiven(Verify) || IsGiven(Files)
-                ? "--drill tests a complete model and cannot be used with --verify or --files" : null;
+                ? "--drill always restores every file, so it cannot be used with --verify or --files" : null;
         }
 
         private static string ToAbsolute(string? path) => string.IsNullOrEmpty(path) ? "" : Path.GetFullPath(path);

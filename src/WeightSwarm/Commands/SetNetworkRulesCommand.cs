@@ -17,13 +17,13 @@ internal static class SetNetworkRulesCommand
         };
         var domains = new Option<string>("--domains")
         {
-            Description = "Which copies count as independent: those that differ in subnet, operator and site " +
-            "('subnet'), or any on different nodes ('node')",
+            Description = "How to count copies: with 'subnet', copies that share a subnet, operator or site count as " +
+                "one; with 'node', every node's copy counts",
         }.AcceptOnlyFromAmong("subnet", "node");
         var makeRoom = new Option<string>("--make-room")
         {
-            Description = "Whether nodes with no free space delete copies of well-replicated models to make room " +
-                "for models with fewer copies; at least 3 copies and half of the target remain",
+            Description = "Let nodes with no free space replace copies of well-replicated models with models that " +
+                "have fewer. Each model keeps at least 3 copies and at least half its target",
         }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {

@@ -54,8 +54,8 @@ internal static class UnshareCommand
             new UnshareRequest { Model = options.Model, Now = true, Preview = true }, daemon.Unary());
         if (!preview.Deletes)
             throw new CliException(ExitCode.Failure, "old-daemon",
-                $"the running daemon is too old for --now: it has unshared {preview.Name} and is waiting for other " +
-                "copies. Restart it with this version, then repeat the command");
+                $"the running daemon is too old for --now: it has stopped sharing {preview.Name}, but deletes it " +
+                "only after other nodes have copied it. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
         StopSharingReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
         return options.Yes || !session.CanAsk || session.Confirm("Delete it?") ? preview.InfoHashV2

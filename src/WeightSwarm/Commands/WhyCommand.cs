@@ -9,7 +9,8 @@ internal static class WhyCommand
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var command = new Command("why", "Show where a model's copies are and which count") { model };
+        var command = new Command(
+            "why", "Explain how a model's copies are counted; show where they are and what happens next") { model };
         commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
         return command;
     }

@@ -122,8 +122,7 @@ internal sealed class DaemonConnection : IDisposable
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"
             : $"'weightswarm --state {ShellQuoting.Quote(stateFolder)} daemon', or use the system service with " +
-                $"--state " +
-                $"{StateFolder.SystemPath}";
+                $"--state {StateFolder.SystemPath}";
         return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",
             $"cannot connect to the daemon at '{path}' ({DescribeError(error)}): start it with {start}");
     }

@@ -3,7 +3,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>The user account that a restore accesses its target folder as, and whether it has permission.</summary>
+/// <summary>
+/// The user on whose behalf a restore reads or writes its target folder, and that user's access to it.
+/// </summary>
 /// <param name="User">The user; null for this process's own rights.</param>
 /// <param name="Folder">The absolute path of the restore's folder.</param>
 /// <param name="IsDenied">Whether the user lacks the permission that the restore needs.</param>
@@ -19,9 +21,9 @@ internal sealed record RestoreFolderAccess(UnixUser? User, string Folder, bool I
     public bool IsRootOnly { get; private init; }
 
     /// <summary>
-    /// Chooses the user account that a restore accesses its target folder as. Under sudo, that is the invoking user.
-    /// Root without sudo writes as the owner of the deepest folder on the path that root does not own, if any. Writing
-    /// there as root is unsafe, because that owner could replace anything below with a symbolic link.
+    /// Chooses the user whose permissions the restore uses. Under sudo, that is the invoking user. If root itself
+    /// restores below a folder that another user owns, it is the owner of the deepest such folder: writing there as
+    /// root is unsafe, because that owner could replace anything below with a symbolic link.
     /// </summary>
     public static RestoreFolderAccess Choose(string folder, bool onlyReads, CliSession session)
     {
@@ -41,15 +43,15 @@ internal sealed record RestoreFolderAccess(UnixUser? User, string Folder, bool I
         };
     }
 
-    /// <summary>Creates the error for a folder that the user may not write to.</summary>
     public CliException CreateDeniedError()
     {
         var name = User?.Name ?? Environment.UserName;
         var owner = name.Length > 0 ? name : $"{User?.Id ?? FileOwner.CurrentUserId}";
         var own = ShellQuoting.Quote(Path.Exists(Folder) ? Path.Combine(Folder, "restored") : Folder);
         return new CliException(ExitCode.Failure, "not-writable",
-            $"the user '{owner}' may not write to '{Folder}': choose another folder" + (HasUserLink ? ""
-                : $", or create one with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` and restore into it"));
+            $"the user '{owner}' cannot write to '{Folder}': choose another folder" + (HasUserLink ? ""
+                : $", or create a folder for that user with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` " +
+                    "and restore into it"));
     }
 
     private static bool IsClosedToOthers(string folder)
@@ -73,7 +75,7 @@ internal sealed record RestoreFolderAccess(UnixUser? User, string Folder, bool I
         }
         catch (IOException)
         {
-            // A parent is closed, as a user's FUSE mount is even to root.
+            // A parent denies access; a user's FUSE mount does so even to root.
             return null;
         }
     }

@@ -6,9 +6,10 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Cli.Connection;
 
 /// <summary>
-/// Connects to the system service for a user who joined its group after logging in. A login keeps the groups that it
-/// started with, so a child process, started through sg(1), connects an inherited socket. sg checks the membership.
-/// The command itself does not run under sg, because the files that it creates would get the service's group.
+/// Connects to the system service for a user who joined its group after logging in, and whose processes therefore lack
+/// that group. This process creates a socket and starts a helper under sg(1), which checks the membership and applies
+/// the group. The helper inherits the socket and connects it. The command itself does not run under sg, because the
+/// files that it creates would get the service's group.
 /// </summary>
 internal static class UnixGroupSocketConnector
 {

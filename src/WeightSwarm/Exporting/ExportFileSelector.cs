@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>Selects the files of a model to export for each target program.</summary>
+/// <summary>Selects the files of a model that each target program needs, and their paths in its model folder.</summary>
 internal static class ExportFileSelector
 {
     private const int MaxListed = 3;
@@ -13,7 +13,6 @@ internal static class ExportFileSelector
     // The name that llama.cpp's converter gives to a multimodal projector.
     private const string Projector = "mmproj";
 
-    /// <summary>Selects the files to export to Ollama and maps them to paths in its model folder.</summary>
     /// <exception cref="CliException">The GGUF file is ambiguous, split or not stored on this node.</exception>
     public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
@@ -38,10 +37,7 @@ internal static class ExportFileSelector
         return layout;
     }
 
-    /// <summary>
-    /// Selects the files to export to LM Studio and maps them to paths in its model folder. By default, selects only
-    /// the GGUF files if the model has any.
-    /// </summary>
+    /// <summary>Without globs, selects only the GGUF files if the model has any.</summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
     {
@@ -53,7 +49,6 @@ internal static class ExportFileSelector
         return ToolCacheLayoutBuilder.CreateForLmStudio(model, files);
     }
 
-    /// <summary>Selects the files to export to the Hugging Face cache and maps them to paths in it.</summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
     {
@@ -110,10 +105,10 @@ internal static class ExportFileSelector
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
             ExitCode.Incomplete, "not-here",
-            $"{missing.Count} of {files.Count} files are missing, incomplete or stored in several parts here: " +
-            $"{string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
+            $"{missing.Count} of {files.Count} files cannot be exported, because this node does not store them in " +
+            $"one piece: {string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
             $"{ShellQuoting.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete " +
-            $"ones");
+            "ones");
     }
 
     private static bool IsProjector(LocatedFileInfo file) =>

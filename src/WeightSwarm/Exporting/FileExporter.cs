@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Exporting;
 /// Uses a reflink if possible; otherwise hard-links a large file read-only and copies a small one. <c>daemon</c> is the
 /// daemon's user id, and <c>alwaysCopy</c> is --copy.
 /// </summary>
-internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTree tree, ExportFileVerifier digest)
+internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTree tree, ExportFileVerifier verifier)
 {
     private const ulong SmallBytes = 1 << 20, SmallTextBytes = 64 << 20;
     private const long MaxReserveBytes = 1L << 30;
@@ -21,7 +21,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
     /// <summary>Number of the user's own large files copied instead of linked because they are writable.</summary>
-    public int OwnersFilesCopied { get; private set; }
+    public int UserFilesCopied { get; private set; }
 
     /// <summary>
     /// Exports a non-empty file, giving it its final name only after verification. Returns whether it was copied.
@@ -51,8 +51,8 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         var stamp = FileChangeStamp.Read(existing);
         if (file.Place.Length == 0 || FileChangeStamp.Read(file.Place) is not { } own
             || (own.Device, own.Inode) != (stamp.Device, stamp.Inode))
-            return (ulong)stamp.Bytes == file.Bytes && digest.Matches(file, existing);
-        digest.Verify(file, existing);
+            return (ulong)stamp.Bytes == file.Bytes && verifier.Matches(file, existing);
+        verifier.Verify(file, existing);
         if (!IsSmall(file) && MayProtect(file, existing)) Protect(existing, folder);
         return true;
     }
@@ -62,14 +62,14 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
         // partial copy.
         if (CliSession.IsRoot && folder.User != 0 && !file.Donated && FileOwner.GetUserId(source) != folder.User)
-            digest.Verify(file, source);
+            verifier.Verify(file, source);
         // Creating the file also proves that this user may write here, before root creates a link.
         using (var target = folder.Run(name, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite)))
         {
             var isReflink = !alwaysCopy && HardLink.TryReflink(source, target);
             if (isReflink || alwaysCopy || IsSmall(file) || !ShouldLink(file, source, folder))
             {
-                if (isReflink) digest.Verify(file, target);
+                if (isReflink) verifier.Verify(file, target);
                 else Copy(file, source, target, folder);
                 RandomAccess.FlushToDisk(target);
                 tree.HandOver(folder, name);
@@ -79,7 +79,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         Delete(folder, name);
         var outcome = HardLink.Create(source, folder.GetEntryPath(name), out var reason);
         if (outcome != HardLinkResult.Created) throw CreateLinkError(outcome, file, folder, reason);
-        digest.Verify(file, source);
+        verifier.Verify(file, source);
         if (file.Donated) Protect(source, folder);
         return false;
     }
@@ -96,7 +96,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
             return MayProtect(file, source)
                 ? true : throw CreateLinkError(HardLinkResult.NotPermitted, file, folder, "you do not own it");
         if (FileWriteProtection.IsSet(source) && FileOwner.GetUserId(source) == tree.GetRecipient(folder)) return true;
-        OwnersFilesCopied++;
+        UserFilesCopied++;
         return false;
     }
 
@@ -124,7 +124,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 $"{ByteSize.FormatCompact(free)} available"
                     + (reserve == 0 ? "" : "; to link your own file instead of copying it, make it read-only: " +
                         $"`chmod a-w {ShellQuoting.Quote(file.Place)}`"));
-        digest.Verify(file, source, target);
+        verifier.Verify(file, source, target);
     }
 
     private static SafeFileHandle OpenSource(LocatedFileInfo file) =>

@@ -16,8 +16,8 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
         /// <summary>Optional metadata files that were skipped because they exist with different content.</summary>
         public IReadOnlyList<ToolCacheMetadataFile> ConflictingTexts { get; init; } = [];
 
-        /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>
-        public int OwnersFilesCopied { get; init; }
+        /// <inheritdoc cref="FileExporter.UserFilesCopied"/>
+        public int UserFilesCopied { get; init; }
     }
 
     /// <summary>Writes missing files and verifies existing ones.</summary>
@@ -39,7 +39,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
         return new ExportFileCounts(files.Count - copied, copied, layout.Files.Length - files.Count)
         {
             ConflictingTexts = conflicts,
-            OwnersFilesCopied = exporter.OwnersFilesCopied,
+            UserFilesCopied = exporter.UserFilesCopied,
         };
     }
 

@@ -47,8 +47,8 @@ internal static class AddModelPreviewReport
             : model.Name;
         return model.Held ? $"Already shared and unchanged: {model.Alike}"
             : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: already catalogued"
-            : model.Name.Length == 0 ? $"Seems to be {model.Alike}, which is catalogued"
-            : model.Alike.Length > 0 ? $"{name}: seems to be {model.Alike}, which is catalogued"
+            : model.Name.Length == 0 ? $"This seems to be {model.Alike}, which is already in the catalogue"
+            : model.Alike.Length > 0 ? $"{name}: seems to be {model.Alike}, which is already in the catalogue"
             : $"{name}: new to the catalogue";
     }
 

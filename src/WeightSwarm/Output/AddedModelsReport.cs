@@ -70,10 +70,9 @@ internal static class AddedModelsReport
         text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
             + (result.Preserved && !result.Held ? "" : ", including this one"));
         text.Fact("Copies", result.Proposed
-            ? $"{model.TargetCopies} wanted once a node that may add models accepts it; " +
-              "'weightswarm proposals' shows the status"
+            ? $"{model.TargetCopies} wanted, if a curator accepts the model; 'weightswarm proposals' shows the status"
             : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
-                $"exist");
+                "exist");
         SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes);
         text.Notes(result.Notes);
     }

@@ -36,13 +36,14 @@ internal static class CatalogueSubmissionReport
     public static void WriteSummary(TextOutput text, OffersReply reply, NetworkInfo network)
     {
         var byState = reply.Models.ToLookup(model => model.State);
-        if (reply.Models.Count == 0) text.Line("This node has no models to offer.");
+        if (reply.Models.Count == 0) text.Line("This node has no models to offer to the catalogue.");
         Write("catalogued", "now in the catalogue.");
         Write("offered", "offered. To check the status: weightswarm proposals");
-        Write("refused", "refused. To ask again: weightswarm network offer MODEL");
+        Write("refused", "refused by a curator. To ask again: weightswarm network offer MODEL");
         Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
         if (byState["not-offered"].Any(model => model.Restriction == "private"))
-            text.Line("Models from a private network are offered only by name, or with --all --include-private.");
+            text.Line("Models from a private network are offered only if you name them or use --all " +
+                "--include-private.");
         if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
 
         void Write(string state, string message)

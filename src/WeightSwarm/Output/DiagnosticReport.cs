@@ -18,7 +18,7 @@ internal static class DiagnosticReport
         [] => "No problems.",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
         [_] => "1 problem needs attention.",
-        var needs => FormattableString.Invariant($"{needs.Count} problems need attention."),
+        var groups => FormattableString.Invariant($"{groups.Count} problems need attention."),
     };
 
     /// <summary>Writes the summary line, coloured by the highest severity.</summary>
@@ -30,7 +30,10 @@ internal static class DiagnosticReport
         text.Line(Summarise(diagnostics), style);
     }
 
-    /// <summary>Adds any required sudo, program path and <c>--state</c> to a diagnostic's commands, for JSON.</summary>
+    /// <summary>
+    /// Returns the diagnostic with its suggested commands completed by <see cref="SuggestedCommandRewriter"/>. Text
+    /// output does this by itself, but JSON output does not.
+    /// </summary>
     public static TroubleInfo WithStateOption(CliSession session, TroubleInfo diagnostic)
     {
         if (session.Terminal.Commands is not { } commands) return diagnostic;
@@ -54,14 +57,14 @@ internal static class DiagnosticReport
         });
 
     /// <summary>
-    /// Writes each problem that needs attention with its remedy, numbered if there are several. A null
-    /// <paramref name="now"/> omits their names and ages.
+    /// Writes the problems that need attention and their remedies, numbered if there are several. Unless
+    /// <paramref name="now"/> is null, also writes each diagnostic's identifier and when it was seen.
     /// </summary>
     public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
     {
-        var needs = ProblemGrouper.Group(diagnostics);
-        for (var i = 0; i < needs.Count; i++)
-            Write(text, needs.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), needs[i], now);
+        var groups = ProblemGrouper.Group(diagnostics);
+        for (var i = 0; i < groups.Count; i++)
+            Write(text, groups.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), groups[i], now);
     }
 
     /// <summary>Writes the informational diagnostics, which need no action.</summary>
@@ -74,20 +77,20 @@ internal static class DiagnosticReport
         foreach (var diagnostic in notes) Write(text, "-  ", [diagnostic], now);
     }
 
-    private static void Write(TextOutput text, string start, IReadOnlyList<TroubleInfo> need, DateTimeOffset? now)
+    private static void Write(TextOutput text, string start, IReadOnlyList<TroubleInfo> group, DateTimeOffset? now)
     {
         text.Line();
         var indent = new string(' ', start.Length);
         // A single problem is already named in the summary line.
-        if (start.Length > 0 && need[0].Brief.Length > 0)
+        if (start.Length > 0 && group[0].Brief.Length > 0)
         {
-            text.Hanging(start, Capitalise(need[0].Brief));
+            text.Hanging(start, Capitalise(group[0].Brief));
             start = indent;
         }
-        text.Hanging(start, string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}.")));
-        if (need[0].Remedy.Length > 0) text.Hanging(indent, $"{need[0].Remedy}.");
+        text.Hanging(start, string.Join(' ', group.Select(diagnostic => $"{diagnostic.Text}.")));
+        if (group[0].Remedy.Length > 0) text.Hanging(indent, $"{group[0].Remedy}.");
         if (now is null) return;
-        foreach (var diagnostic in need)
+        foreach (var diagnostic in group)
         {
             var seen = diagnostic.SinceMs > 0 ? $", seen {DisplayFormatter.FormatAge(diagnostic.SinceMs, now.Value)}"
                 : "";

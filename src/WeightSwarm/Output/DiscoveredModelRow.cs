@@ -53,7 +53,7 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weight files"
         : Status.IsTooSmall
-            ? $"does not contain a complete part of the catalogued model {Status.Model}: 'weightswarm restore " +
+            ? $"has too little of the catalogued model {Status.Model} to share: 'weightswarm restore " +
                 $"{ShellQuoting.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 

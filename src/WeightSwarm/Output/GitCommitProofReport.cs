@@ -39,9 +39,9 @@ internal static class GitCommitProofReport
         if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
         text.Fact("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
         if (proof.Author != proof.Committer) text.Fact("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
-        text.Fact("Signature", proof.Signed ? "present; git can verify it with the signer's key" : "none");
-        text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
-            + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
+        text.Fact("Signature", proof.Signed ? "the commit has one; git can verify it with the signer's key" : "none");
+        text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: " +
+            $"{proof.FilesBySha256} identified by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
         text.Fact("Compared", FormatCompared(proof));
         text.Line();
         text.Line(
@@ -54,7 +54,7 @@ internal static class GitCommitProofReport
     /// </summary>
     public static string FormatResult(string files, ProofInfo? proof) =>
         proof is null ? ""
-        : proof.Problem.Length > 0 ? $"Not proven to be the original: {proof.Problem}."
+        : proof.Problem.Length > 0 ? $"The files are not proven to match the original commit: {proof.Problem}."
         : $"{files} match commit {proof.Commit} (verified offline).";
 
     private static string FormatAttribution(string name, ulong unixMs) => (unixMs == 0 ? "date unknown" : DateTimeOffset
@@ -64,12 +64,12 @@ internal static class GitCommitProofReport
     private static string FormatCompared(ProofInfo proof)
     {
         var small = proof.Files - proof.FilesBySha256;
-        var summary = proof.FilesCompared == 0 ? "no file contents in this run"
+        var summary = proof.FilesCompared == 0 ? "no file contents"
             : $"the contents of {Plural.Format(proof.FilesCompared, "file")}, " +
                 $"{ByteSize.FormatCompact(proof.BytesCompared)}";
         if (proof.FilesCompared < small)
-            summary += $"; {small - proof.FilesCompared} not fully stored on this node";
+            summary += $"; skipped {Plural.Format(small - proof.FilesCompared, "file")} not fully stored on this node";
         return proof.FilesBySha256 == 0 ? summary
-            : $"{summary}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+            : $"{summary}; 'restore' and 'restore --verify' check the files that have a SHA-256";
     }
 }

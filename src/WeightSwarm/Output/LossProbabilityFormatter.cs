@@ -18,10 +18,11 @@ internal static class LossProbabilityFormatter
         : chance < 0.995 ? $"{FormatNumber(Math.Round(100 * chance))} in 100"
         : "almost certain";
 
-    /// <summary>Describes the node lifetime that the estimated probability of loss assumes.</summary>
+    /// <summary>States the assumption behind the loss estimate: how long a node stays in the network.</summary>
     public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
-        : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
+        : $"Chance of loss: {lifetime.Words}, and nodes leave independently of each other; see " +
+            "docs/internals/durability.md";
 
     /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)

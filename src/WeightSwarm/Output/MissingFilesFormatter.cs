@@ -17,7 +17,7 @@ internal static class MissingFilesFormatter
         return extent switch
         {
             "selection" => $"only some files of the source Git commit are kept; {add} adds the whole repository",
-            "unconfirmed" => $"may be missing files from its source Git commit; {add} checks and adds them",
+            "unconfirmed" => $"some files of the source Git commit may be missing; {add} checks and adds them",
             _ => "",
         };
     }

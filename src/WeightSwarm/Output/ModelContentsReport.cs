@@ -48,7 +48,7 @@ internal static class ModelContentsReport
         if (shown == holders.Count) return;
         var rest = holders.Skip(shown).ToList();
         text.Line(
-            $"And {Plural.Format(rest.Count, "more holder")} ({rest.Count(h => h.Counted)} counted, " +
+            $"And {Plural.Format(rest.Count, "more node")} ({rest.Count(h => h.Counted)} counted, " +
             $"{rest.Count(h => h.Online)} online); --wide lists all.");
     }
 }

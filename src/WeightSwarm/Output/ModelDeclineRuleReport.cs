@@ -18,10 +18,7 @@ internal static class ModelDeclineRuleReport
             },
             text);
 
-    /// <summary>
-    /// Prints a newly added rule that blocks models from being stored on this node, the models that it matches, and how
-    /// to remove any that are already stored.
-    /// </summary>
+    /// <summary>Prints a new rule, the models that it matches, and how to remove any that are already stored.</summary>
     public static void WriteNewRule(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;
@@ -31,13 +28,14 @@ internal static class ModelDeclineRuleReport
             : $"It matches {Plural.Format(added.Models.Count, "catalogued model")}: {FormatModels(added.Models)}");
         if (added.Held.Count == 0) return;
         text.Line();
-        text.Line("This node already stores matching data, which is kept, still counts and is still shared:");
+        text.Line("This node already stores models that match the rule. It keeps and shares these copies, and they " +
+            "still count:");
         foreach (var held in added.Held)
             text.Line(
                 $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
         if (added.Held.Any(held => !held.InPlace))
-            text.Line("To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH");
+            text.Line("To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH");
     }
 
     public static void WriteList(TextOutput text, DeclinedReply reply)

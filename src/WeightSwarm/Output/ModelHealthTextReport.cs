@@ -65,7 +65,8 @@ internal sealed class ModelHealthTextReport
             $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
             + TestRestoreReport.Format(model.LastDrill)));
         if (_reply.WatchedByOthers > 0)
-            text.Line($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
+            text.Line($"Not shown: {Plural.Format(_reply.WatchedByOthers, "model")} whose copies only other nodes " +
+                "track.");
         if (text.IsWide) WriteBasis(text);
     }
 
@@ -87,7 +88,9 @@ internal sealed class ModelHealthTextReport
                 "`weightswarm health --wide` lists all.");
     }
 
-    /// <summary>Writes notes below the model table, truncating the list only if the table was truncated.</summary>
+    /// <summary>
+    /// Writes one of the lists below the model table. Shortens it only if the table is shortened too.
+    /// </summary>
     private void WriteNotes<T>(TextOutput text, List<T> notes, string noun, Action<T> write)
     {
         var shown = _reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;
@@ -215,13 +218,14 @@ internal sealed class ModelHealthTextReport
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
             ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
-            : $"{copies}, but it could still be lost within a year; request more with `weightswarm add --copies`";
+            : $"{copies}, but too few to make loss within a year unlikely; request more copies with `weightswarm add " +
+                "--copies`";
     }
 
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
     {
         if (next.BeginsMs > 0)
-            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}; for now, {next.WaitsFor}";
         if (next.WaitsFor.Length > 0) return $"another copy is queued: {next.WaitsFor}";
         if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
         return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
@@ -238,10 +242,11 @@ internal sealed class ModelHealthTextReport
     {
         text.Line();
         text.Line(
-            "A copy counts while its holder reports it and passes audits; by default, copies that share a subnet, " +
-            "operator or site count as one. A model has as many copies as its least replicated part. A copy is " +
-            "whole if one node holds all of it. CHECKED counts this node's own copies and recently audited ones. " +
-            "The origin never counts as a copy, so these figures would hold if it vanished today.");
+            "A copy counts towards the target while the node that stores it reports it and passes audits; by " +
+            "default, copies that share a subnet, operator or site count as one. A model has as many copies as its " +
+            "least replicated part. A copy is whole if one node holds all of it. The CHECKED column shows this " +
+            "node's own copies and recently audited ones. The URL that a model came from (its origin) never counts " +
+            "as a copy.");
         if (_reply.Lifetime is { } lifetime) text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
     }
 }

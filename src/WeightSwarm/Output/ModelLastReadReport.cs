@@ -27,7 +27,8 @@ internal static class ModelLastReadReport
         foreach (var read in reads.OrderBy(read => read.ReadMs).Take(MaxShown))
             text.Fact("Last read", $"{read.Name}@{DisplayFormatter.Abbreviate(read.Revision)}: {Format(read, now)}");
         if (reads.Count > MaxShown)
-            text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
+            text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, all read more recently " +
+                "than these");
     }
 
     /// <summary>Formats when a model was last read ("3 days ago") and how many parts may be damaged.</summary>

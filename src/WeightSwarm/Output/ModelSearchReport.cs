@@ -33,7 +33,7 @@ internal static class ModelSearchReport
     };
 
     private static string FormatState(FoundInfo found) =>
-        !found.Watched ? "copies not tracked by this node"
+        !found.Watched ? "this node does not know how many copies exist"
         : found.Copies == 0 ? "no complete copy is left"
         : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
             + (found.Model.State == "withdrawn" ? "; withdrawn, so restore it while copies remain" : "");

@@ -60,7 +60,7 @@ internal static class NetworkReport
         text.Fact("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
             + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
-            + (network.MakeRoom ? "; full nodes make room for new models" : "")
+            + (network.MakeRoom ? "; nodes with full disks make room for new models" : "")
             + (network.Pace == "drill" ? "; short timers for testing" : ""));
         text.Fact("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"

@@ -39,8 +39,8 @@ internal static class NodeDetailsPrinter
 
     // DHT nodes drop an announcement after 32 to 45 minutes.
     private static string FormatAnnouncements(ReachInfo reach) =>
-        $"{Plural.Format(reach.Announced, "torrent")}, once every " +
-        $"{DurationFormatter.Format(TimeSpan.FromSeconds(reach.AnnounceS))}"
+        $"{Plural.Format(reach.Announced, "torrent")}, each once every " +
+            $"{DurationFormatter.Format(TimeSpan.FromSeconds(reach.AnnounceS))}"
         + (reach.AnnounceS > 1900 ? ": not often enough to keep all of them listed in the DHT" : "");
 
     private static string FormatPortMappings(ReachInfo reach) => (reach.OutsidePort, reach.OutsideTorrentPort) switch

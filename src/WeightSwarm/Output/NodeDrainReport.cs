@@ -54,14 +54,13 @@ internal static class NodeDrainReport
             : $"Draining: {Plural.Format(reply.SlicesLeft, "part")} ({ByteSize.FormatCompact(reply.BytesLeft)}) left " +
                 "to hand over.");
         if (reply.SlicesBack > 0)
-            text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; recovered data counts " +
-                "towards copies again.");
+            text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; the network counts these " +
+                "copies again.");
         if (reply.DeadlineMs > 0)
-            text.Line($"Deadline {FormatTimeUntil(reply.DeadlineMs, now)}: remaining data is then deleted without " +
-                "waiting for " +
-                "copies elsewhere.");
+            text.Line($"Deadline {FormatTimeUntil(reply.DeadlineMs, now)}: any data not handed over by then is " +
+                "deleted anyway.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
-            text.Line($"Still sharing {Plural.Format(reply.SlicesInPlace, "part")} of your own files in place.");
+            text.Line($"Your own files ({Plural.Format(reply.SlicesInPlace, "part")}) are kept and remain shared.");
         if (reply.Draining) text.Notes(reply.Advice);
         text.Line();
         DonatedFolderReport.WriteText(text, reply.Donations);

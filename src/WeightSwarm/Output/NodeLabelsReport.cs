@@ -30,12 +30,12 @@ internal static class NodeLabelsReport
         text.Line(reply.Domains switch
         {
             "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",
-            "node" => "In this network every node counts as independent; labels are informational only.",
-            _ => "Labels are published once this node joins a network.",
+            "node" => "In this network every node's copy counts, whatever its labels.",
+            _ => "These labels are published once this node joins a network.",
         });
         if (reply.Domains == "subnet")
-            text.Line("The network aims for at most half of the copies with one internet provider, and two thirds in " +
-                "one country.");
+            text.Line("The network tries to keep no more than half of a model's copies with any one internet " +
+                "provider, and no more than two thirds in any one country.");
     }
 
     private static string FormatLabel(string label, uint others) => label.Length == 0 ? "-"

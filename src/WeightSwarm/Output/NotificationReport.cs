@@ -45,8 +45,8 @@ internal static class NotificationReport
         {
             text.Line(receiver.Address);
             var description = receiver.ForLife ? "heartbeat every five minutes while this node is running"
-                : receiver.ToldMs == 0 ? "notified of problems; nothing sent yet"
-                : $"notified of problems; last sent {DisplayFormatter.FormatAge(receiver.ToldMs, now)}";
+                : receiver.ToldMs == 0 ? "receives problem reports; none sent yet"
+                : $"receives problem reports; the last was sent {DisplayFormatter.FormatAge(receiver.ToldMs, now)}";
             text.Hanging("  ", description + (receiver.IsConfigured ? " (from the configuration)" : ""));
             if (receiver.Problem.Length > 0) text.Hanging("  ", $"Delivery is failing: {receiver.Problem}.");
         }

@@ -19,7 +19,8 @@ internal static class OfflineDiskReport
             text => WriteText(text, models, verified, session.IsWide));
         foreach (var model in models.Where(model => model.Problem.Length > 0))
             session.PrintHint(
-                $"{model.Folders[0]}: {model.Problem}. Another disk with a part of this model can supply it");
+                $"{model.Folders[0]}: {model.Problem}. Any other disk that stores part of this model also has its " +
+                "metadata");
         if (!verified && models.Count > 0)
             session.PrintHint(
                 "The FOUND column is estimated from allocated disk blocks; --verify reads and checks the data.");

@@ -31,7 +31,8 @@ internal static class PauseReport
             return;
         }
         foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
-        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept and still count.");
+        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept, and the network still counts " +
+            "them.");
         if (reply.ModelsOnlyHere > 0)
             text.Line("This node has the only complete online copy of " +
                 $"{Plural.Format(reply.ModelsOnlyHere, "model")}; others cannot download " +

@@ -26,8 +26,8 @@ internal static class ProgressDisplay
     }
 
     private static ProgressColumn[] SelectColumns(int width) => width >= 110
-        ? [new PhaseColumn(), new ProgressBarColumn { Width = 20 }, new FiguresColumn(isBrief: false)]
-        : [new PhaseColumn(), new FiguresColumn(isBrief: width < 80)];
+        ? [new PhaseColumn(), new ProgressBarColumn { Width = 20 }, new StatisticsColumn(isBrief: false)]
+        : [new PhaseColumn(), new StatisticsColumn(isBrief: width < 80)];
 
     private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
@@ -47,14 +47,14 @@ internal static class ProgressDisplay
     }
 
     /// <summary>The percentage, bytes, rate and remaining time; empty while the total is unknown.</summary>
-    private sealed class FiguresColumn(bool isBrief) : ProgressColumn
+    private sealed class StatisticsColumn(bool isBrief) : ProgressColumn
     {
         protected override bool NoWrap => true;
 
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text(task.MaxValue <= 1 ? " " : string.Join(' ', ListFigures(task)));
+            new Text(task.MaxValue <= 1 ? " " : string.Join(' ', ListStatistics(task)));
 
-        private IEnumerable<string> ListFigures(ProgressTask task)
+        private IEnumerable<string> ListStatistics(ProgressTask task)
         {
             yield return $"{(int)task.Percentage}%";
             if (isBrief) yield break;

@@ -51,7 +51,7 @@ internal static class RemoteAccessReport
         session.Print(
             "dashboard-token", json => json.WriteString("token", reply.Token), text => text.Unwrapped(reply.Token));
         session.PrintHint(
-            $"Send it as a bearer token to {reply.Url}/metrics. It cannot change the node, and is not shown again.");
+            $"Send this as a bearer token to {reply.Url}/metrics. It gives read-only access, and is not shown again.");
         PrintNextSteps(session, reply);
     }
 
@@ -76,9 +76,8 @@ internal static class RemoteAccessReport
                 + $"{SettingTable.DashboardUrl.Variable}.");
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
-                $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. "
-                + "If you use a reverse proxy, set "
-                + $"{SettingTable.DashboardUrl.Name} to its address.");
+                $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. If " +
+                $"you use a reverse proxy, set {SettingTable.DashboardUrl.Name} to its address.");
     }
 
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>
@@ -92,8 +91,8 @@ internal static class RemoteAccessReport
         }
         else if (reply.EndpointPrivate)
             session.PrintHint(
-                "This address works only inside the container, because the LAN port serves only the models of a public "
-                + "network. Restore the model to a volume instead.");
+                "This address works only inside the container: this node is not in a public network, so the LAN port " +
+                "serves no models. Restore the model to a volume instead.");
         else if (!isOpen)
             session.PrintHint(
                 "This address works only inside the container. For programs outside it, create the container with "

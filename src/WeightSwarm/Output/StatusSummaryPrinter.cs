@@ -50,7 +50,7 @@ internal static class StatusSummaryPrinter
     {
         if (reply.Donations.Count == 0)
             return reply.ModelsHeld == 0 ? "nothing donated yet: `weightswarm donate SIZE`"
-                : "nothing donated; your own folders are shared in place";
+                : "nothing donated; only your own files are shared";
         var donated = Sum(donation => donation.QuotaBytes);
         var used = Sum(donation => donation.UsedBytes);
         var unavailable = reply.Donations.Count(donation => donation.State != "present");
@@ -103,7 +103,7 @@ internal static class StatusSummaryPrinter
     private static string FormatNetwork(StatusReply reply) => reply.Network switch
     {
         null => "none yet",
-        { CharterKnown: false } => "joining; its rules have not been received yet",
+        { CharterKnown: false } => "joining; waiting for the network rules",
         { Name: var name } when reply.NodesKnown == 0 => $"{name}, no other nodes yet",
         var network => $"{network.Name}, {Plural.Format(reply.NodesKnown, "other node")}, "
             + (reply.Troubles.Any(diagnostic => diagnostic.Name == "nobody-online") ? "unreachable"

@@ -34,7 +34,7 @@ internal static class StopSharingReport
         foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
         if (reply is { Deletes: false, InDonation: true })
             text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
-        text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To undo " +
-            $"that: weightswarm accept {reply.Rule}");
+        text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
+            $"that rule: weightswarm accept {reply.Rule}");
     }
 }

@@ -14,7 +14,7 @@ internal sealed partial class SuggestedCommandRewriter(Func<string, bool> isComm
 
     public bool UsesSudo { get; init; }
 
-    /// <summary>The path by which the program has to be run; null if the shell finds it by name.</summary>
+    /// <summary>The program's full path; null if it is on PATH.</summary>
     public string? ProgramPath { get; init; }
 
     /// <summary>The absolute path given with <c>--state</c>; null if there is none.</summary>

@@ -7,7 +7,6 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
 {
     public static implicit operator TableCell(string text) => new(text);
 
-    /// <summary>Formats a number in the invariant culture.</summary>
     public static TableCell FromNumber(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>

@@ -17,8 +17,7 @@ internal sealed class TableLayout
     private readonly int[]? _widths;
     private readonly Table _table;
 
-    /// <param name="table">The table to lay out.</param>
-    /// <param name="width">Terminal width in columns; <see cref="int.MaxValue"/> for no limit.</param>
+    /// <summary>A <paramref name="width"/> (in columns) of <see cref="int.MaxValue"/> means no limit.</summary>
     public TableLayout(Table table, int width)
     {
         (_table, _width) = (table, width);

@@ -17,9 +17,7 @@ internal sealed class TextOutput
     // Used only for coloured text: creating the console takes longer than printing a page.
     private readonly Lazy<IAnsiConsole>? _coloured;
 
-    /// <param name="destination">The writer to print to.</param>
-    /// <param name="colour">Whether to use colour.</param>
-    /// <param name="width">Terminal width in columns; <see cref="int.MaxValue"/> disables wrapping.</param>
+    /// <summary>A <paramref name="width"/> (in columns) of <see cref="int.MaxValue"/> disables wrapping.</summary>
     public TextOutput(TextWriter destination, bool colour, int width = int.MaxValue)
     {
         _destination = destination;

@@ -6,7 +6,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text about the models on this node that the catalogue does not list.</summary>
 internal static class UncataloguedModelHints
 {
-    /// <summary>Returns a sentence about the given number of uncatalogued models.</summary>
     public static string Summarise(uint count) =>
         $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
         + "copies are tracked or repaired: `weightswarm ls`";
@@ -19,7 +18,7 @@ internal static class UncataloguedModelHints
         if (states.Count == 0) return;
         text.Line();
         foreach (var state in states) text.Line(state);
-        text.Line("If a model is not in the catalogue, yours may be the last copy.");
+        text.Line("The network does not preserve models outside the catalogue, so yours may be the last copy.");
         if (models.Any(model => model.State == "withdrawn"))
             text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
     }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Describes a model's availability at its download origin (the URL that it came from).</summary>
 internal static class UpstreamStatusFormatter
 {
-    /// <summary>Whether the model is no longer available, unchanged, from the URL that it came from.</summary>
+    /// <summary>Whether the model's replica target was raised because of a change at its download origin.</summary>
     public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
 
     /// <summary>
@@ -13,9 +13,8 @@ internal static class UpstreamStatusFormatter
     /// follow the model's name.
     /// </summary>
     public static string DescribeChange(ModelHealth model, DateTimeOffset now) =>
-        $"{model.Origin.Words}, first seen {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. Its target is " +
-        $"now " +
-        $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
+        $"{model.Origin.Words}, first noticed {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. The network " +
+            $"now aims for {model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";

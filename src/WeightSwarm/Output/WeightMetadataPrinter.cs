@@ -42,7 +42,7 @@ internal static class WeightMetadataPrinter
         text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
         text.Fact("Hazards", string.Join(", ", facts.Hazards));
         if (facts.BrokenFiles > 0)
-            text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, preserved as added");
+            text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, kept unchanged");
         if (facts.MadeFrom.Count > 0) text.Fact("Made from", string.Join(", ", facts.MadeFrom));
     }
 

@@ -96,7 +96,7 @@ internal sealed class FatOrNtfsVolume
             var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode, fileMode))).Code == 0;
             throw new CliException(ExitCode.Failure, "mount-failed",
                 $"cannot mount '{MountPoint}' for the service ({failed.Output})" +
-                (isBack ? "; it is mounted as before" : "; unplug the disk and plug it in again"));
+                (isBack ? "; its previous mount was restored" : "; unplug the disk and plug it in again"));
         }
         // `users` lets the desktop mount and eject it without a password, as before. Appending cannot damage the table.
         await File.AppendAllTextAsync(fstab,

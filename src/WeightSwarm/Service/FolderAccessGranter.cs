@@ -9,11 +9,8 @@ namespace WeightSwarm.Cli.Service;
 
 /// <summary>
 /// Offers to give the sandboxed systemd service access to a folder that a command needs, and restarts the service so
-/// that the command can continue.
+/// that the command can continue. <c>yes</c> skips the confirmation.
 /// </summary>
-/// <param name="session">The command's session.</param>
-/// <param name="machine">The machine of the service.</param>
-/// <param name="yes">Whether the user has agreed in advance.</param>
 internal sealed class FolderAccessGranter(CliSession session, HostMachine machine, bool yes)
 {
     private const int MaxListed = 3;
@@ -28,9 +25,9 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// Whether this command can offer to give the daemon access to a folder. The daemon must be the system service,
     /// this process must be allowed to reconfigure it, and the user must have passed --yes or be able to confirm.
     /// </summary>
-    public bool CanOffer => CanOpen && (yes || session.CanAsk);
+    public bool CanOffer => CanGrant && (yes || session.CanAsk);
 
-    private bool CanOpen => machine is { IsRoot: true, HasSystemd: true } && _installer.IsInstalled
+    private bool CanGrant => machine is { IsRoot: true, HasSystemd: true } && _installer.IsInstalled
         && session.DaemonFolder == machine.ResolvePath(StateFolder.SystemPath);
 
     /// <summary>
@@ -38,14 +35,15 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// grant it and retries.
     /// </summary>
     /// <param name="path">The folder's absolute path; empty for the service's default.</param>
-    /// <param name="work">Receives the folder to use, which may be the service's subfolder of the path.</param>
+    /// <param name="work">Receives the folder to write to. On the retry, that is a subfolder of the path if the
+    /// service's user does not own the path itself.</param>
     public async Task<T> WriteAsync<T>(string path, Func<string, Task<T>> work)
     {
         try
         {
             return await work(path);
         }
-        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "not-writable" } error && CanOpen
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "not-writable" } error && CanGrant
             && path.Length > 0 && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
         {
             if (!CanOffer) throw AddHint(error);
@@ -66,7 +64,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             return await work();
         }
-        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "unreadable" } error && CanOpen
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "unreadable" } error && CanGrant
             && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
             if (!CanOffer) throw AddHint(error);

@@ -1,6 +1,9 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The installed program: a package's files, or a copy of this build with its launcher.</summary>
+/// <summary>
+/// The installed program: a package's files, or a copy of this build with a launcher (a link or script) in
+/// /usr/local/bin.
+/// </summary>
 internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> log)
 {
     /// <summary>Folder that <c>service install</c> copies the program to.</summary>
@@ -19,8 +22,8 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
     public string ExecutablePath => IsPackaged ? PackagedFolder + "/weightswarm" : Command;
 
     /// <summary>
-    /// Copies the program unless it is already installed. Also copies .NET if the launcher would not find it or the
-    /// service's user could not read it, as in a home folder.
+    /// Copies the program to <see cref="CopiedFolder"/> unless it is running from an installed location. Also copies
+    /// .NET if that is not in a standard folder, because the service might be unable to find or read it.
     /// </summary>
     public void Copy()
     {

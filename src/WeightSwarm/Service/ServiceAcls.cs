@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Service;
 internal sealed record ServiceAcl(string Path, int Rights);
 
 /// <summary>
-/// Finds and adds the ACL entries that let the service's user through a user's private folders. Unlike <c>chmod</c>,
+/// Finds and adds the ACL entries that give the service's user access to a user's private folders. Unlike <c>chmod</c>,
 /// they give nothing to other users of the machine.
 /// </summary>
 internal sealed class ServiceAcls(HostMachine machine)
@@ -21,7 +21,7 @@ internal sealed class ServiceAcls(HostMachine machine)
     /// /media/USER. The path must contain no symbolic links.
     /// </summary>
     public IReadOnlyList<ServiceAcl> FindToReach(string path) =>
-        // A bind mount takes the service past the folders of a home.
+        // Inside a home folder, a bind mount bypasses the parent folders.
         ServicePathRules.IsHome(path) ? [] :
         [
             .. RealPaths.ListParents(path).SkipLast(1).Reverse()
@@ -37,7 +37,7 @@ internal sealed class ServiceAcls(HostMachine machine)
     {
         var owner = FileOwner.GetUserId(machine.ResolvePath(root));
         var inside = files.Prepend(root).SelectMany(file => ListNeeded(root, file)).Distinct()
-            // Another user's private file is not the folder owner's to give.
+            // The folder's owner must not grant access to another user's files.
             .Where(path => FileOwner.GetUserId(machine.ResolvePath(path)) == owner)
             .Select(path => new ServiceAcl(
                 path, Directory.Exists(machine.ResolvePath(path)) ? PosixAcl.Read | PosixAcl.Search : PosixAcl.Read))

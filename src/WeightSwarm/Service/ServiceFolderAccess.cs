@@ -85,20 +85,20 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"the service's user '{ServiceInstaller.User}' cannot reach '{folder.Path}' because a parent folder " +
                 "denies access: mount the volume elsewhere, such as at /mnt/disk2, or 'chmod o+x' that folder");
         }
-        log($"the service may write to {folder.Path}");
+        log($"gave the service write access to {folder.Path}");
     }
 
     /// <summary>
     /// Determines the bind mounts and ACL entries that make a path, and the targets of its symbolic links, visible to
-    /// the service. They grant no access to private files there. Changes nothing.
+    /// the service. Files there that are not world-readable stay unreadable. Changes nothing.
     /// </summary>
     /// <exception cref="CliException">The path does not exist.</exception>
     public async Task<ServiceReadableFolder> ChooseVisibleAsync(string path)
     {
         var real = GetExistingRealPath(path);
         if (await FindUnreadableAsync(real) is { } unreadable)
-            log($"'{unreadable}' is not world-readable, so the service may be unable to read it; under sudo, `add` " +
-                "and `adopt` offer to grant it access to the model files");
+            log($"'{unreadable}' is not world-readable, so the service may be unable to read it; run `add` or " +
+                "`adopt` with sudo to give the service access to the model files");
         string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
         return new ServiceReadableFolder(
             path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToReach(real));
@@ -115,7 +115,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     public ServiceReadableFolder ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
     {
         var real = GetExistingRealPath(path);
-        // Of a link's target, only the file itself is needed, except in the blobs of a cache.
+        // For a link, grant only its target file, or the whole folder if that is a cache's blobs folder.
         string[] reached =
         [
             real, .. files.Select(machine.FindRealPath).OfType<string>()
@@ -123,7 +123,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 .Select(target => Path.GetDirectoryName(target) is { } folder && Path.GetFileName(folder) == "blobs"
                     ? folder : target).Distinct(),
         ];
-        // A system-wide cache, such as Ollama's, is at a place that no user chose.
+        // The caller cannot choose where a system-wide cache such as Ollama's is, so need not be able to read it.
         var isSystemCache = path == real && ServicePathRules.IsSystem(real);
         foreach (var target in reached) CheckCanOffer(target, isSystemCache && target == real ? null : caller);
         return new ServiceReadableFolder(
@@ -143,7 +143,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             throw new CliException(ExitCode.Refused, "not-readable",
                 $"the service's user '{ServiceInstaller.User}' cannot read '{folder.Path}': grant access with `sudo " +
                 $"chmod -R o+rX {ShellQuoting.Quote(folder.Path)}`, and 'chmod o+x' any parent folder that denies it");
-        foreach (var path in folder.Binds) log($"the service may read {path}");
+        foreach (var path in folder.Binds) log($"gave the service read access to {path}");
         return folder.Binds.Select(SystemdFolderAccessDropIn.FormatReadable);
     }
 
@@ -174,8 +174,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"this would let the service read all of {real}: specify a model's own folder");
         if (caller is not null && !(caller.CanRead(path) && RealPaths.ListParents(path).All(caller.CanSearch)))
             throw new CliException(ExitCode.Refused, "not-readable",
-                $"you may not read '{real}' without sudo, so the service gets no access to it: copy the model to a " +
-                "folder of your own");
+                $"you cannot read '{real}' without sudo, so you cannot give the service access to it: copy the model " +
+                "to a folder of your own");
     }
 
     private void CreateFolder(ServiceWritableFolder folder)
@@ -183,8 +183,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         var path = machine.ResolvePath(folder.Path);
         // The path may have changed while the user was being asked.
         if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
-            throw new CliException(
-                ExitCode.Refused, "folder-taken", $"'{folder.Path}' has changed meanwhile: repeat this command");
+            throw new CliException(ExitCode.Refused, "folder-taken",
+                $"'{folder.Path}' changed while this command was running: repeat this command");
         try
         {
             machine.CreateFolder(path, folder.Volume is null ? ServiceInstaller.User : null);
@@ -227,7 +227,9 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         (await machine.Run("stat", ["--dereference", $"--format={format}", machine.ResolvePath(path)], cancellation))
             .Output;
 
-    /// <summary>Runs test(1) as the service's user.</summary>
+    /// <summary>
+    /// Whether the service's user can read (<c>-r</c>) or write (<c>-w</c>) a path, according to test(1).
+    /// </summary>
     private async Task<bool> TestAccessAsync(string flag, string path) => (await machine.Run("setpriv",
         [$"--reuid={ServiceInstaller.User}", $"--regid={ServiceInstaller.User}", "--clear-groups",
             "test", flag, machine.ResolvePath(path)], cancellation)).Code == 0;

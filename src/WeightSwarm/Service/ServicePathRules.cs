@@ -38,7 +38,7 @@ internal static class ServicePathRules
             return $"'{path}' is temporary storage that the system cleans up: specify another folder, such as " +
                 "/mnt/disk2";
         if (IsWithin(path, SystemdServiceUnit.StateFolder))
-            return $"'{path}' already belongs to the service: leave out --folder";
+            return $"'{path}' is in the service's state folder, which it can already write to: leave out --folder";
         return null;
     }
 }

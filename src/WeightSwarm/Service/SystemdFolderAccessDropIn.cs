@@ -33,7 +33,6 @@ internal sealed class SystemdFolderAccessDropIn
     /// <summary>Returns the directive that grants read access to a folder or file inside a home folder.</summary>
     public static string FormatReadable(string path) => "BindReadOnlyPaths=" + SystemdPathQuoting.Quote("-" + path);
 
-    /// <summary>Adds a line unless it is already present.</summary>
     public void Add(string line)
     {
         if (IsEmpty) _lines.AddRange(Header.Split('\n'));

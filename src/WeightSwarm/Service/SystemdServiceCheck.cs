@@ -37,9 +37,10 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
             return new Diagnostic(
                 DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
                 folder == StateFolder.SystemPath
-                    ? $"Join its group and log in again: `sudo usermod -aG {ServiceInstaller.User} " +
+                    ? $"Join the service's group and log in again: `sudo usermod -aG {ServiceInstaller.User} " +
                         $"{Environment.UserName}`"
-                    : $"It belongs to another user: `sudo weightswarm --state {ShellQuoting.Quote(folder)} doctor`");
+                    : "The daemon belongs to another user. To check it as root: `sudo weightswarm --state " +
+                        $"{ShellQuoting.Quote(folder)} doctor`");
         if (IsService) return await DiagnoseServiceAsync();
         var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install" : ForegroundCommand;
         return new Diagnostic(

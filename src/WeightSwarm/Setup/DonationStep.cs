@@ -15,7 +15,9 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (options.Donate is { } size) ParseSize(size);
     }
 
-    /// <summary>Asks for or applies the disk space donation, and returns the daemon's warnings about it.</summary>
+    /// <summary>
+    /// Donates the space given by <c>--donate</c>, or else asks how much. Returns the daemon's warnings.
+    /// </summary>
     public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
     {
         if (options.Donate is { } given)
@@ -24,7 +26,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (status.Donations.Count > 0 && options.Folder is null)
         {
             prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
-            if (!await prompt.ConfirmAsync("Donate another disk, or change a size?", fallback: false)) return [];
+            if (!await prompt.ConfirmAsync("Donate another disk, or resize a donation?", fallback: false)) return [];
         }
         // A container's disk was chosen when its volume was mounted.
         var disks = options.Folder is null && prompt.IsInteractive && !Container.IsCurrent
@@ -40,7 +42,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         return warnings;
     }
 
-    /// <summary>Returns half of the free space, rounded down to two digits, as a size that can be typed.</summary>
+    /// <summary>Returns half of the free space, rounded down to two significant digits, such as "470GB".</summary>
     internal static string SuggestSize(long freeBytes)
     {
         var (megabytes, scale) = (freeBytes / 2 / 1_000_000, 1L);
@@ -65,8 +67,8 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
     {
         var disks = await DiskFinder.FindAsync(machine, stateFolder, session.Terminal.Clock, session.Cancellation);
         prompt.Introduce(
-            "Models are stored in disk space that you donate. The node uses a folder of its own, never exceeds the " +
-            "size, and gives the space back when you ask.");
+            "Models are stored in disk space that you donate. The node uses a folder of its own, never uses more " +
+            "than you donate, and gives the space back when you ask.");
         var table = new Table(">#", "DISK", "TYPE", ">FREE");
         foreach (var (index, disk) in disks.Index())
             table.Add($"{index + 1}", disk.MountPoint, disk.Type, ByteSize.FormatCompact(disk.FreeBytes));
@@ -77,8 +79,8 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
     /// <summary>Returns an absolute path, an empty string for the default folder, or null for no donation.</summary>
     private async Task<string?> AskFolderAsync(IReadOnlyList<Disk> disks)
     {
-        var roomiest = disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1;
-        var answer = await prompt.AskAsync("Number of a disk, a folder's full path, or 'none'", $"{roomiest}");
+        var mostFree = disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1;
+        var answer = await prompt.AskAsync("Disk number from the list, a folder's full path, or 'none'", $"{mostFree}");
         if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
         if (Path.IsPathRooted(answer)) return Path.GetFullPath(answer);
         if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
@@ -96,7 +98,8 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (status.Donations.FirstOrDefault(
             known => known.Path == path || known.Path == Path.Combine(path, ServiceSandbox.Subfolder)) is { } donation)
         {
-            prompt.Introduce($"You already donate {SetupReport.FormatDonations([donation])}; 'none' keeps that.");
+            prompt.Introduce($"You already donate {SetupReport.FormatDonations([donation])}; answer 'none' to leave " +
+                "that unchanged.");
             return SetupOptions.None;
         }
         return SuggestSize(await DiskFinder.GetFreeBytesAsync(

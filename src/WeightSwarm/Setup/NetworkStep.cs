@@ -78,8 +78,8 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         var name = options.Create is { } wanted ? ShellQuoting.Quote(wanted) : "NAME";
         throw CreateHasNetworkError(
             current,
-            $"to start another, run `weightswarm network leave`, then `weightswarm network create {name}" +
-            $"{(options.Private ? " --private" : "")}`");
+            "to create another network, run `weightswarm network leave`, then `weightswarm network create " +
+            $"{name}{(options.Private ? " --private" : "")}`");
     }
 
     private static CliException CreateHasNetworkError(NetworkInfo current, string remedy) => new(

@@ -4,9 +4,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Setup;
 
 /// <summary>Whether other nodes can connect to this one.</summary>
-/// <param name="State">A stable word: reachable, closed, no-member, untested or loopback.</param>
-/// <param name="Text">The finding, for people.</param>
-/// <param name="Advice">Sentences on how to improve it; none if there is nothing to do.</param>
+/// <param name="State">The JSON value: reachable, closed, no-member, untested or loopback.</param>
+/// <param name="Text">The text after "Reachable:" in the report.</param>
+/// <param name="Advice">Sentences on how to make the node reachable; empty if there is nothing to do.</param>
 internal sealed record Reachability(string State, string Text, IReadOnlyList<string> Advice);
 
 /// <summary>Reports whether other members could connect back to this node. Uses no external service.</summary>
@@ -51,8 +51,8 @@ internal static class ReachabilityCheck
             ? "not known until another node joins" : "not known yet; `weightswarm doctor` reports closed ports";
         return new(Untested, text, [reach.OutsidePort > 0
             ? $"Your router reports that it forwards port {reach.OutsidePort} to this node."
-            : "Your router has not opened a port automatically. For others to connect from outside your LAN, " +
-                $"forward the ports {status.Ports?.Gossip} (TCP) and {status.Ports?.Torrent} (TCP and UDP) to this " +
-                "machine. One member of a network with open ports is enough."]);
+            : "Your router has not opened a port automatically. For others to connect from outside your LAN, forward " +
+                $"the ports {status.Ports?.Gossip} (TCP) and {status.Ports?.Torrent} (TCP and UDP) to this machine. " +
+                "It is enough if one member of the network has open ports."]);
     }
 }

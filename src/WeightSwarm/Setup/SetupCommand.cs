@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Setup;
 
 /// <summary>
-/// <c>setup</c>: takes a new node to the point where models can be added. Each step starts from the node's current
-/// state, so the command can be interrupted and repeated. It never leaves a network or takes a donation back.
+/// <c>setup</c>: prepares a new node so that models can be added. Each step starts from the node's current state, so
+/// the command can be interrupted and repeated. It never leaves a network or removes a donated folder.
 /// </summary>
 internal static class SetupCommand
 {
@@ -18,7 +18,7 @@ internal static class SetupCommand
         var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
         var at = new Option<string[]>("--at")
         {
-            Description = "With --invite, also look for a member at this address or DNS name; may be repeated",
+            Description = "Address or DNS name of a network member to try besides those in the invite; may be repeated",
             HelpName = "HOST:PORT",
         };
         var create = CreateOption("--create", "NAME", "Create a network with this name");
@@ -27,18 +27,19 @@ internal static class SetupCommand
             Description = "Let only the new network's members download its models; otherwise anyone can",
         };
         var donate = CreateOption(
-            "--donate", "SIZE", "Donate a size such as 500GB, or 50% or 'all' of the free space, or 'none'");
+            "--donate", "SIZE", "Space to donate: a size (500GB), a share of the free space (50%, all), or 'none'");
         var folder = CreateOption(
             "--folder", "PATH", "Folder or disk to donate space in (default: 'donation' in the state folder)");
-        var user = CreateOption("--user", "USER", "Let this user control the service without sudo, or 'none'");
+        var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
         var singleCopy = new Option<string>("--single-copy")
         {
-            Description = "Whether you accept having a single copy of each model, on a machine that is used alone",
+            Description = "'yes' stops the warning that each model has only one copy, for a node with no peers",
         }.AcceptOnlyFromAmong("yes", "no");
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Do not ask; use defaults for anything not specified or already set up: a new public " +
-            "network, half of the free space, and access for the sudo user; also lets the service write to --folder",
+            Description = "Do not ask questions. Unless other options or an earlier setup say otherwise, create a " +
+                "public network, donate half of the free space and give the sudo user access. Also let the service " +
+                "write to --folder",
         };
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {
@@ -97,8 +98,10 @@ internal static class SetupCommand
         var conflict = options switch
         {
             { Invite: not null, Create: not null } => "specify either --invite or --create, not both",
-            { Invite: not null, Private: true } => "--private applies only to a new network, not with --invite",
-            { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node on its own, not with --invite",
+            { Invite: not null, Private: true } => "--private applies only to a new network and cannot be used with " +
+                "--invite",
+            { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node with no peers and cannot be " +
+                "used with --invite",
             { Invite: null, At.Count: > 0 } => "--at requires --invite",
             _ => null,
         };
@@ -115,8 +118,8 @@ internal static class SetupCommand
         if (missing.Count == 0) return;
         throw new CliException(
             ExitCode.Usage, "usage",
-            "setup cannot ask questions without a terminal or with --json, so nothing was changed; add --yes to take " +
-            "the defaults, or specify:")
+            "setup can ask questions only on a terminal and without --json, so nothing was changed; add --yes to " +
+            "take the defaults, or specify:")
         {
             Details = missing,
         };
@@ -129,8 +132,8 @@ internal static class SetupCommand
         if (answer is null && isAlone && !SetupReport.HasSingleCopy(status))
         {
             prompt.Introduce(
-                "Until someone joins, each model has a single copy. If you will use this machine on its own, accept " +
-                "that now, and it will not be reported as a problem.");
+                "Until someone joins, each model has a single copy. If you will use this machine on its own, you can " +
+                "accept this to turn off the warning about it.");
             if (await prompt.ConfirmAsync("Accept having a single copy?", fallback: false)) answer = true;
         }
         if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: the network has other nodes.");

@@ -11,7 +11,7 @@ internal sealed record SetupOptions
     /// <summary>Addresses of network members to try besides those in the invite, as HOST or HOST:PORT.</summary>
     public IReadOnlyList<string> At { get; init; } = [];
 
-    /// <summary>The name of the network to create.</summary>
+    /// <summary>Name of the network to create.</summary>
     public string? Create { get; init; }
 
     public bool Private { get; init; }
@@ -21,7 +21,7 @@ internal sealed record SetupOptions
     /// </summary>
     public string? Donate { get; init; }
 
-    /// <summary>Absolute path of the folder to donate in.</summary>
+    /// <summary>Absolute path of the donated folder.</summary>
     public string? Folder { get; init; }
 
     /// <summary>The account to give access to the service, or <see cref="None"/>.</summary>

@@ -38,7 +38,7 @@ internal static class SetupReport
                 text.Fact("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
                 foreach (var warning in warnings) text.Fact("Warning", warning);
                 if (user is not null) text.Fact("Access", $"{user} can run weightswarm without sudo");
-                if (HasSingleCopy(status)) text.Fact("Copies", "you have accepted having a single copy");
+                if (HasSingleCopy(status)) text.Fact("Copies", "one of each model; you have turned off the warning");
                 text.Fact("Reachable", reachability.Text);
                 text.Notes(reachability.Advice);
                 text.Line();

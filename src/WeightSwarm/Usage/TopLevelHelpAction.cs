@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Usage;
 /// <summary>The top-level help, which groups commands by task. Subcommands use the default help action.</summary>
 internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
 {
-    private static readonly (string Heading, string[] Verbs)[] _groups =
+    private static readonly (string Heading, string[] Commands)[] _groups =
     [
         ("Get started", ["setup", "network", "invite", "donate", "add"]),
         ("Monitor the node",
@@ -47,7 +47,8 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
     {
         var text = terminal.CreateOutput(isWide: false);
         text.Line(root.Description ?? "");
-        var others = root.Subcommands.Select(command => command.Name).Except(_groups.SelectMany(group => group.Verbs));
+        var others = root.Subcommands.Select(command => command.Name)
+            .Except(_groups.SelectMany(group => group.Commands));
         foreach (var (heading, names) in _groups.Append(("Other commands", [.. others])))
         {
             var known = root.Subcommands.Where(command => names.Contains(command.Name) && !command.Hidden).ToList();

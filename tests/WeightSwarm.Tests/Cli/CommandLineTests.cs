@@ -38,7 +38,7 @@ public class CommandLineTests
     [InlineData("MODEL and DIR are both required", "restore")]
     [InlineData("--into requires --drill", "restore", "org/model", "/tmp/x", "--into", "/tmp/y")]
     [InlineData("--drill takes no DIR", "restore", "--drill", "org/model", "/tmp/x")]
-    [InlineData("--drill tests a complete model", "restore", "--drill", "--verify")]
+    [InlineData("--drill always restores every file", "restore", "--drill", "--verify")]
     [InlineData("specify --up RATE, --down RATE, or both", "limits", "set", "--when", "sat")]
     [InlineData("'soon' is not a duration", "drain", "--deadline", "soon")]
     [InlineData("'7' is not a duration", "donate", "0", "--deadline", "7")]

@@ -131,7 +131,7 @@ public class HealthTests
             StringComparison.Ordinal);
         health.NextCopy = new NextCopyInfo { BeginsMs = now, WaitsFor = "the other nodes have just started" };
         Assert.Matches(
-            "org/model: 1 of 3 copies, another copy will start by [0-9:]+, because the other nodes have just started",
+            "org/model: 1 of 3 copies, another copy will start by [0-9:]+; for now, the other nodes have just started",
             (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out);
     }
 

@@ -5,13 +5,13 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class LabelsTests
 {
     private const string SubnetNote =
-        "Copies on nodes with the same operator, site or subnet count as one.\nThe network aims for at most half of " +
-        "the copies with one internet provider, and two thirds in one country.";
+        "Copies on nodes with the same operator, site or subnet count as one.\nThe network tries to keep no more " +
+        "than half of a model's copies with any one internet provider, and no more than two thirds in any one country.";
 
     [Theory]
     [InlineData("subnet", SubnetNote)]
-    [InlineData("node", "In this network every node counts as independent; labels are informational only.")]
-    [InlineData("", "Labels are published once this node joins a network.")]
+    [InlineData("node", "In this network every node's copy counts, whatever its labels.")]
+    [InlineData("", "These labels are published once this node joins a network.")]
     public async Task Labels_AsText_ShowSharingNodesAndEffect(string domains, string note)
     {
         var reply = new LabelsReply

@@ -44,7 +44,7 @@ public sealed class LongOutputTests
         Assert.Matches(@"FILE\n.* f9999.bin\n.* f9998.bin\n", text);
         Assert.Contains("And 9980 more files, ", text, StringComparison.Ordinal);
         Assert.Matches(@"LAST SEEN\nnode29 .* no .*\nnode28 .* ago\n", text);
-        Assert.Contains("And 10 more holders (10 counted, 10 online); --wide", text, StringComparison.Ordinal);
+        Assert.Contains("And 10 more nodes (10 counted, 10 online); --wide", text, StringComparison.Ordinal);
         Assert.InRange(text.Split('\n').Length, 40, 70);
     }
 

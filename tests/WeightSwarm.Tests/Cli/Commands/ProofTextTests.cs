@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>Commit proofs are explained for readers who know neither git nor hashes.</summary>
 public sealed class ProofTextTests
 {
-    private const string OtherFiles = "files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+    private const string OtherFiles = "'restore' and 'restore --verify' check the files that have a SHA-256";
     private const string IndependentSource =
         "an independent source, such as a paper, a model card that cites it, or an " +
         "archived page of the model's history";
@@ -25,8 +25,8 @@ public sealed class ProofTextTests
             Committed:   6 May 2024, by Hub <hub@example.org>
             Authored:    date unknown, by an unnamed author
             Signature:   none
-            Covers:      5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
-            Compared:    the contents of 2 files, 90 B; 1 not fully stored on this node; {OtherFiles}
+            Covers:      5 files, 3 GB: 2 identified by SHA-256, 3 by git's own hash
+            Compared:    the contents of 2 files, 90 B; skipped 1 file not fully stored on this node; {OtherFiles}
 
             Only the commit id establishes where this model came from: compare it with {IndependentSource}.
 
@@ -45,7 +45,8 @@ public sealed class ProofTextTests
         result.Proof = new ProofInfo { Problem = "its proof is refused: 'a' is another file in the commit" };
         restored = await FakeDaemon.Run(new RestoreEvent { Result = result }, "restore", "org/model", "/r");
         Assert.EndsWith(
-            "\nNot proven to be the original: its proof is refused: 'a' is another file in the commit.\n", restored.Out,
+            "\nThe files are not proven to match the original commit: its proof is refused: 'a' is another file in " +
+            "the commit.\n", restored.Out,
             StringComparison.Ordinal);
     }
 

@@ -56,8 +56,8 @@ public class TextTests
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
             Draining: 12 parts (1.1 GB) left to hand over.
-            Deadline in 1 day: remaining data is then deleted without waiting for copies elsewhere.
-            Still sharing 3 parts of your own files in place.
+            Deadline in 1 day: any data not handed over by then is deleted anyway.
+            Your own files (3 parts) are kept and remain shared.
 
             FOLDER          GIVEN     USED   PARTS    TRASH   STAYS FREE   DISK FREE   STATE
             /srv/weights   500 GB   1.2 GB      12   134 MB         5 GB      700 GB   present
@@ -100,7 +100,7 @@ public class TextTests
             Dtypes:      BF16 8,030,261,248 (16.1 GB)
             Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
             Hazards:     contains-pickle
-            Broken:      1 weight file, preserved as added
+            Broken:      1 weight file, kept unchanged
 
             """, (await FakeDaemon.Run(reply, "show", "m")).Out, StringComparison.Ordinal);
     }
@@ -145,7 +145,7 @@ public class TextTests
             """, result.Out);
         var wide = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.Contains("NOT YET CHECKED", wide.Out, StringComparison.Ordinal);
-        Assert.Contains("A copy counts while its holder reports it", wide.Out, StringComparison.Ordinal);
+        Assert.Contains("A copy counts towards the target while", wide.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public class TextTests
     }
 
     [Theory]
-    [InlineData(4000, 1500, "4000 torrents, once every 25 minutes\n")]
+    [InlineData(4000, 1500, "4000 torrents, each once every 25 minutes\n")]
     [InlineData(60_000, 6000, "once every 1 hour: not often enough to keep all of them listed in the DHT\n")]
     public async Task Status_ShowsTheAnnounceInterval(uint torrents, uint seconds, string text)
     {

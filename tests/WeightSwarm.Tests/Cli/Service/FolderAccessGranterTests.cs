@@ -101,7 +101,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("UUID=AB-CD /mnt/x exfat defaults 0 0\n", "none", "give it the options uid=1000,gid=4320")]
     [InlineData("", "umount", "close the programs")]
-    [InlineData("", "mount -t exfat -o uid=1000,gid=4320", "it is mounted as before")]
+    [InlineData("", "mount -t exfat -o uid=1000,gid=4320", "its previous mount was restored")]
     public async Task Donate_OnExfatThatCannotBeRemounted_LeavesFstabAlone(string table, string fails, string message)
     {
         UseExfat(table);

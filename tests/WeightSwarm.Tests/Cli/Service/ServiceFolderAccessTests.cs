@@ -16,7 +16,7 @@ public class ServiceFolderAccessTests
             machine.Runs.Where(line => line.StartsWith("create ", StringComparison.Ordinal)));
         // The entire volume is granted; otherwise it would stay in use after its owner unmounts it.
         Assert.Contains("ReadWritePaths=-/mnt/disk2", ReadGrants(machine));
-        Assert.Contains("may write to /mnt/disk2/weightswarm", result.Error, StringComparison.Ordinal);
+        Assert.Contains("write access to /mnt/disk2/weightswarm", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
