@@ -33,8 +33,7 @@ internal sealed partial class FetchProgressChallengeSender(
         var challenge = new FetchProgressChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts);
         var (answer, _) = await exchange.SendAsync(claim.Holder, request.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
-        if (answer is null) return new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, "");
-        if (await _inbox.GetNetworkAsync(cancellation) is not { } network)
+        if (answer is null || await _inbox.GetNetworkAsync(cancellation) is not { } network)
             return new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, "");
         return FetchProgressAnswer.Check(answer, claim.Holder, network, _verifier, challenge, layout);
     }

@@ -18,8 +18,7 @@ internal sealed class MerkleLeafChallenger(ProofChallengeExchange exchange, Swar
     {
         var (answer, _) = await exchange.SendAsync(
             holder, challenge.Nonce, challenge.ToMessage(), timeout, cancellation);
-        if (answer is null) return (new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, ""), null);
-        if (await inbox.GetNetworkAsync(cancellation) is not { } network)
+        if (answer is null || await inbox.GetNetworkAsync(cancellation) is not { } network)
             return (new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, ""), null);
         return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
     }

@@ -47,10 +47,14 @@ public static class DonatedFolderStructure
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
-    internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
+    internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation) =>
+        ListModelFolders(GetModelsFolder(donation));
+
+    /// <summary>Lists the subfolders that are named after a model id; none if the parent is missing.</summary>
+    internal static IEnumerable<(Hash256 Model, string Folder)> ListModelFolders(string parent)
     {
-        if (!Directory.Exists(GetModelsFolder(donation))) yield break;
-        foreach (var folder in Directory.GetDirectories(GetModelsFolder(donation)))
+        if (!Directory.Exists(parent)) yield break;
+        foreach (var folder in Directory.GetDirectories(parent))
             if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
                 yield return (model, folder);
     }

@@ -34,9 +34,7 @@ internal static class SliceEraser
         long left = 0;
         foreach (var file in files.All.Where(f => f.Pieces > 0))
         {
-            var first = entry.GetSliceIndex(file.FirstPiece);
-            var own = Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1)
-                .ToList();
+            var own = SliceFileMapper.GetSlices(entry, file.FirstPiece, file.Pieces).ToList();
             if (!own.Any(slices.Contains)) continue;
             var path = Path.Combine(root, file.Path);
             if (!own.Any(kept.Contains)) File.Delete(path);

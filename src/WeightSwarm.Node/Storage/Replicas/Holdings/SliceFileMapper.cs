@@ -39,9 +39,14 @@ internal static class SliceFileMapper
     public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string relativePath)
     {
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
-        if (file is null) return Enumerable.Range(0, entry.Slices);
-        if (file.Pieces == 0) return [];
-        var first = entry.GetSliceIndex(file.FirstPiece);
-        return Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1);
+        return file is null ? Enumerable.Range(0, entry.Slices) : GetSlices(entry, file.FirstPiece, file.Pieces);
+    }
+
+    /// <summary>Returns the slices that overlap a range of pieces, in order.</summary>
+    public static IEnumerable<int> GetSlices(Entry entry, int firstPiece, int pieces)
+    {
+        if (pieces == 0) return [];
+        var first = entry.GetSliceIndex(firstPiece);
+        return Enumerable.Range(first, entry.GetSliceIndex(firstPiece + pieces - 1) - first + 1);
     }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Models;
+
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>

@@ -213,10 +213,10 @@ internal sealed partial class StoredSliceTracker(
         var largest = available.Values.DefaultIfEmpty(0).Max();
         // Nothing is fetched into the user's own files, or into a folder that failed to load.
         var constrained = table.Models.Values.Where(c => c.InPlace && c.Held.Count < c.Entry.Slices)
-            .Select(c => c.Entry.ModelId).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L))
-            .Concat(table.Unavailable.Keys.Select(model => (ModelId: model, Room: available.Keys
+            .Select(c => c.Entry.ModelId).Concat(store.Unshared.List()).Select(model => (ModelId: model, Free: 0L))
+            .Concat(table.Unavailable.Keys.Select(model => (ModelId: model, Free: available.Keys
                 .Except(table.ListUnavailableDonations(model)).Select(id => available[id]).DefaultIfEmpty(0).Max())))
-            .Where(m => m.Room < largest || m.Room == 0).GroupBy(m => m.ModelId, m => m.Room)
+            .Where(m => m.Free < largest || m.Free == 0).GroupBy(m => m.ModelId, m => m.Free)
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Create(c.Reserved.Keys));

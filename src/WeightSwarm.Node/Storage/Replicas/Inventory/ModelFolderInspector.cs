@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
@@ -42,8 +43,7 @@ internal static class ModelFolderInspector
         var (entry, found) = (model.Content.Entry, new HashSet<int>());
         foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
         {
-            var first = entry.GetSliceIndex(file.FirstPiece);
-            var open = Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1)
+            var open = SliceFileMapper.GetSlices(entry, file.FirstPiece, file.Pieces)
                 .Where(slice => slices.Contains(slice) && !found.Contains(slice)).ToList();
             var path = Path.Combine(model.Root, file.Path);
             if (open.Count == 0 || LinuxFiles.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File }) continue;

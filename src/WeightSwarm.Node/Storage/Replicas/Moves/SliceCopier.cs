@@ -28,13 +28,13 @@ internal sealed class SliceCopier(
         var metainfo = source.Content.Metainfo.WithHashes();
         var (from, to) =
             (new LocalPieceSource(source.Root, source.Files), new LocalPieceSource(target.Root, target.Files));
-        var (isBegun, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);
+        var (isStarted, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
         {
             ThrowIfUnwanted();
             var bytes = _buffer.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
-            if (isBegun && to.TryRead(metainfo, piece, bytes)) continue;
+            if (isStarted && to.TryRead(metainfo, piece, bytes)) continue;
             if (from.TryRead(metainfo, piece, bytes)) Write(piece, bytes);
             else isComplete = false;
         }

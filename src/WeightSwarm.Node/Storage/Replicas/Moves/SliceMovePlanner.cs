@@ -18,7 +18,7 @@ internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Gui
 internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs)
 {
     private readonly List<SliceMove> _moves = [];
-    private readonly Dictionary<Guid, long> _room = donations.Where(d => d.AcceptsSlices)
+    private readonly Dictionary<Guid, long> _freeBytes = donations.Where(d => d.AcceptsSlices)
         .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
 
     /// <summary>The planned moves, in the order in which to carry them out.</summary>
@@ -66,18 +66,18 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
         var excluded = table.ListUnavailableDonations(model);
         var order = targets.Select(target => target.Donation.Id).Except(excluded)
             .OrderByDescending(id => replica.Folders.Any(each => each.Donation == id))
-            .ThenByDescending(id => _room[id]).ToList();
+            .ThenByDescending(id => _freeBytes[id]).ToList();
         foreach (var slice in left[model].Slices.TakeWhile(_ => wanted > 0))
         {
             var bytes = replica.Entry.GetSliceBytes(slice);
             // The space of a running or interrupted move is taken already.
-            var begun = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
+            var started = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
                 && (each.Duplicates.Contains(slice) || each == replica.MoveTarget && replica.Moving.Contains(slice)));
-            var target = begun?.Donation ?? order.Where(id => _room[id] >= bytes).Cast<Guid?>().FirstOrDefault();
+            var target = started?.Donation ?? order.Where(id => _freeBytes[id] >= bytes).Cast<Guid?>().FirstOrDefault();
             if (target is not { } id) continue;
-            if (begun is null)
+            if (started is null)
             {
-                _room[id] -= bytes;
+                _freeBytes[id] -= bytes;
                 PlannedBytes[id] = PlannedBytes.GetValueOrDefault(id) + bytes;
             }
             wanted -= Add(replica, folder, id, slice);

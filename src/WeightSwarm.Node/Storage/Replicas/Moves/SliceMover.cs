@@ -124,8 +124,8 @@ internal sealed partial class SliceMover(
             await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
             if (!table.IsCurrent(replica, move.Source)) return null;
             if (await placer.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
-            var room = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
-            slices = [.. slices.TakeWhile(slice => (room -= needed[slice]) >= 0)];
+            var freeBytes = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
+            slices = [.. slices.TakeWhile(slice => (freeBytes -= needed[slice]) >= 0)];
             var bytes = slices.Sum(slice => needed[slice]);
             var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
             if (slices.Count == 0 || bytes > 0 && space is null) return Postpone(move);

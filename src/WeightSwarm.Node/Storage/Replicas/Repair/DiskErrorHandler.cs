@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;

@@ -20,10 +20,10 @@ internal sealed class MissingDiskLossReporter(
     public async Task UpdateAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
-        var room = donations.Sum(status => status.AvailableBytes);
+        var freeBytes = donations.Sum(status => status.AvailableBytes);
         foreach (var key in table.Unavailable.Values.SelectMany(folders => folders).Select(folder => folder.Key))
         {
-            if (room <= 0 || holdings.GetAway(key.Model).IsEmpty || store.Models.Find(key) is not { } local
+            if (freeBytes <= 0 || holdings.GetAway(key.Model).IsEmpty || store.Models.Find(key) is not { } local
                 || store.Entries.Get(key.Model) is not { } entry) continue;
             var (sinceMs, unobtainable) = await inbox.QueryAsync(
                 core => (
@@ -32,7 +32,7 @@ internal sealed class MissingDiskLossReporter(
                 stopping);
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
             var slices = SliceSet.Create(local.Verified.Slices.Intersect(holdings.GetAway(key.Model).Slices)
-                .Except(unobtainable.Slices).TakeWhile(slice => (room -= entry.GetSliceBytes(slice)) >= 0));
+                .Except(unobtainable.Slices).TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
             if (slices.IsEmpty) continue;
             holdings.GiveUpAway(key.Model, slices);
             store.Models.ForgetSlices(key, slices);

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;

@@ -74,11 +74,12 @@ internal sealed partial class UnrecordedReplicaFinder(
         var known = store.Models.List();
         var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
         var folders = known.Select(m => m.Key).ToHashSet();
-        foreach (var (model, saveFolder) in ListModelFolders(Path.Combine(state.FolderPath, "in-place")))
+        var links = Path.Combine(state.FolderPath, "in-place");
+        foreach (var (model, saveFolder) in DonatedFolderStructure.ListModelFolders(links))
             if (!inPlace.Contains(model) && SeededUserFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
-            foreach (var (model, folder) in ListModelFolders(DonatedFolderStructure.GetModelsFolder(donation.Path)))
+            foreach (var (model, folder) in DonatedFolderStructure.ListModels(donation.Path))
                 if (!folders.Contains(new LocalModelKey(model, folder)))
                     await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
     }
@@ -106,14 +107,6 @@ internal sealed partial class UnrecordedReplicaFinder(
             core => (ModelCatalogueStatus.Find(core, model), ModelSourcePeerFinder.GetHolders(core, model)),
             cancellation);
         return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
-    }
-
-    private static IEnumerable<(Hash256 Model, string Folder)> ListModelFolders(string folder)
-    {
-        if (!Directory.Exists(folder)) yield break;
-        foreach (var path in Directory.EnumerateDirectories(folder))
-            if (Hash256.TryParseHex(Path.GetFileName(path), out var model))
-                yield return (model, path);
     }
 
     [LoggerMessage(2040, LogLevel.Warning,

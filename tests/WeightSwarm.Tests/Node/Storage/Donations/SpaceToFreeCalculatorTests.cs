@@ -18,7 +18,7 @@ public sealed class SpaceToFreeCalculatorTests
     private static DonatedFolderStatus CreateStatus(
         long used = 900, long free = 500, Donation? donation = null,
         DonatedFolderState state = DonatedFolderState.Present) =>
-        new(donation ?? _donation, state, null, used, 0, 10_000, free, 0);
+        new(donation ?? _donation, state, null, used, 0, free, 0);
 
     private static FreeUpSpaceRequest? ComputeDemand(
         DonatedFolderStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
