@@ -8,22 +8,17 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Finds the replicas on peers that this node must audit. Scans all replicas at the start of each time slot for routine
-/// audits, and in between only those whose model has changed. New replicas, and those on a node that has restarted, are
-/// scheduled promptly.
+/// Finds the replicas on peers that this node must audit, and queues those audits. Scans all replicas when an audit
+/// window (<see cref="AuditTimeWindows"/>) starts, and in between only the models that have changed. New replicas, and
+/// those on a node that has restarted, are audited without waiting for a window.
 /// </summary>
 internal sealed class AuditAssignmentScanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
-    /// <summary>
-    /// Number of data blocks to check when auditing a node that has restarted; a routine audit checks one.
-    /// </summary>
+    /// <summary>Number of blocks requested from a node that has restarted; a routine audit requests one.</summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>
-    /// Minimum time between two extra audits of a replica that are triggered by its node restarting, as a multiple of
-    /// the routine audit interval.
-    /// </summary>
+    /// <summary>Minimum number of audit periods between two audits of a replica caused by restarts.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -43,13 +38,10 @@ internal sealed class AuditAssignmentScanner(
     /// </summary>
     private readonly record struct ScannedModel(ModelReplicationSnapshot View, ImmutableArray<NodeId> Unknown);
 
-    /// <summary>Monotonic time at which the next network-wide time slot for routine audits starts.</summary>
+    /// <summary>Monotonic time at which the next audit window starts.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    /// <summary>
-    /// Whether all replicas must be scanned again, because the wall clock has advanced or jumped to another time slot
-    /// for routine audits.
-    /// </summary>
+    /// <summary>Whether the wall clock is in a different audit window than at the last scan.</summary>
     public bool IsWindowDue(TimingProfile timings, Instant now) =>
         AuditTimeWindows.GetWindow(now.UnixMs, timings) != _window;
 
@@ -63,12 +55,13 @@ internal sealed class AuditAssignmentScanner(
     }
 
     /// <summary>
-    /// Determines which nodes audit each replica, given the network's state at the last scan. Created lazily, because
-    /// most scans find nothing new.
+    /// The auditor assignments as of the last scan. Created lazily, because most scans find nothing new.
     /// </summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
-    /// <summary>Queues the audits that have become necessary. Takes constant time if nothing has changed.</summary>
+    /// <summary>
+    /// Queues the audits that a changed view or a new audit window calls for. Takes constant time otherwise.
+    /// </summary>
     public void Run(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;

@@ -8,8 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// The evidence that a replica exists, beyond its node saying so. <c>Own</c> and <c>Audited</c> count as verified; all
-/// other values count as unaudited.
+/// A replica's audit status. <c>Own</c> and <c>Audited</c> count as verified, and all other values as unaudited.
 /// </summary>
 public enum ReplicaEvidence
 {
@@ -45,7 +44,7 @@ public sealed class AuditFreshnessEvaluator(
 
     private readonly AuditSchedule _schedule = new(view, now);
 
-    /// <summary>Returns the evidence, such as a recent audit, that a replica really exists.</summary>
+    /// <summary>Returns a replica's audit status.</summary>
     public ReplicaEvidence GetEvidence(ReplicaKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaEvidence.Away : ReplicaEvidence.Own;
@@ -62,9 +61,8 @@ public sealed class AuditFreshnessEvaluator(
     public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
     /// <summary>
-    /// Whether a replica is overdue for an audit: it has passed none for 1.75 times the audit interval, in which all
-    /// its auditors should have had a turn. Returns false if an auditor's report is at its size limit, because that
-    /// report may omit a passed audit.
+    /// Whether 1.75 audit periods, enough for all its auditors to act, have gone by since a replica last passed an
+    /// audit. False if an auditor's report is at its size limit, because it may omit a passed audit.
     /// </summary>
     internal bool IsOverdue(ReplicaKey copy)
     {
@@ -74,8 +72,8 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>
-    /// Returns each model's number of verified replicas, taken from its slice that has the fewest. Only replicas that
-    /// count towards the replica target are included.
+    /// Returns, for each model, the fewest verified replicas that any of its slices has. Ignores replicas that do not
+    /// count towards the target.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelReplicationSnapshot> models)
     {

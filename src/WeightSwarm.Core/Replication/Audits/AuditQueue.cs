@@ -33,7 +33,7 @@ internal sealed class AuditQueue
     /// <summary>Earliest time at which an audit can start, or <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>Whether any routine (regularly scheduled) audit is pending.</summary>
+    /// <summary>Whether any routine audit is pending.</summary>
     public bool HasTurns => _turns > 0;
 
     public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
@@ -41,7 +41,9 @@ internal sealed class AuditQueue
     /// <summary>Whether a challenge to a node has timed out. Reset once the node has no pending audits.</summary>
     public bool HasTimedOut(NodeId holder) => _holders.GetValueOrDefault(holder)?.HasTimedOut ?? false;
 
-    /// <summary>Queues an audit, unless the replica has one whose reason has equal or higher priority.</summary>
+    /// <summary>
+    /// Queues an audit. If the replica already has one queued, the higher <see cref="AuditCause"/> wins.
+    /// </summary>
     public void Add(ScheduledAudit audit)
     {
         var audits = GetOrAdd(audit.Copy.Holder);

@@ -9,8 +9,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Runs this node's audits: tracks pending audits, open challenges and verdicts, and builds the audit report. Never
-/// blocks: the I/O layer sends the challenges and reports their outcomes.
+/// Audits other nodes' replicas: issues the challenges to prove possession, records the verdicts and builds this node's
+/// audit report. Never blocks: the host sends the challenges and reports their outcomes.
 /// </summary>
 internal sealed class AuditRunner(
     NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
@@ -62,10 +62,7 @@ internal sealed class AuditRunner(
         return AuditReportCodec.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
-    /// <summary>
-    /// Looks for replicas that this node must audit, if the known network state has changed or the next time slot for
-    /// routine audits has begun.
-    /// </summary>
+    /// <summary>Looks for replicas to audit, if the view has changed or a new audit window has started.</summary>
     public void Scan(SwarmView view, Instant now)
     {
         _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue, FindReport);
@@ -87,7 +84,10 @@ internal sealed class AuditRunner(
         _saveDueMs = long.MaxValue;
     }
 
-    /// <summary>Handles the end of a challenge. Returns whether the set of counted replicas changed.</summary>
+    /// <summary>
+    /// Records a challenge's outcome. Returns true if the replica failed or was cleared of a failure, either of which
+    /// affects the slice's replica count.
+    /// </summary>
     public bool OnAuditEnded(CoreInput.AuditEnded ended, SwarmView view, bool breakerOpen, Instant now)
     {
         if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
@@ -176,7 +176,7 @@ internal sealed class AuditRunner(
             timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
-    /// <summary>Whether the replica has passed an audit in this audit round, by this or another auditor.</summary>
+    /// <summary>Whether the replica has passed an audit in this audit cycle, by this or another auditor.</summary>
     private bool HasPassed(ReplicaKey copy, SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
@@ -212,8 +212,9 @@ internal sealed class AuditRunner(
     }
 
     /// <summary>
-    /// Deletes the history of replicas that are no longer advertised and have long been inactive. Auditors change every
-    /// epoch, so without <see cref="MaxHistories"/> a node would end up with a history of every replica in the network.
+    /// Deletes the audit histories of replicas that are no longer advertised and were last audited long ago. Also
+    /// applies <see cref="MaxHistories"/>: auditors change every epoch, so a node would otherwise collect a history for
+    /// every replica in the network.
     /// </summary>
     private void Prune(SwarmView view, Instant now)
     {

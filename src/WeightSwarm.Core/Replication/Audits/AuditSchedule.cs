@@ -9,12 +9,12 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Computes who audits whom. Nodes with the same view get the same result without communicating. <para> An epoch is one
-/// audit period on the wall clock; epochs start at six different offsets. A replica's auditors for an epoch are chosen
-/// by rendezvous hashing of ("aud", model slice, audited node, epoch). Of the sixteen lowest-scoring nodes, the first
-/// three are taken that share no failure domain with each other or the audited node. New, untrusted nodes are excluded,
-/// or anyone could create keys to audit their own replicas. <see cref="RoutineAuditPlanner"/> decides when they take
-/// their turns. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
+/// Assigns auditors to replicas. Nodes that know the same members get the same result without communicating.
+/// <para>Auditors change every epoch. An epoch is one audit period on the wall clock, shifted by one of six offsets
+/// that depends on the replica. Nodes are ranked by rendezvous hashing of ("aud", slice, audited node, epoch). Of the
+/// first sixteen, the auditors are the first three that share no failure domain with each other or the audited node.
+/// New nodes are excluded, or anyone could create keys to audit their own replicas. <see cref="RoutineAuditPlanner"/>
+/// decides when each auditor acts.</para> <para>Valid for one view at one time. Not thread-safe.</para>
 /// </summary>
 internal sealed class AuditSchedule
 {

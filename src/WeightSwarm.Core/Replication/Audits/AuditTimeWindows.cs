@@ -5,40 +5,31 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Groups routine disk reads into time windows, so that hard disks can spin down in between. Each audit period has
-/// three windows, simultaneous on all nodes and numbered from the Unix epoch. Every node follows a cycle (round) of
-/// three windows, and its id determines which comes first. In the first, the node scrubs its data and its primary
-/// auditors challenge it to prove that it stores its replicas. Backup auditors use the other two.
+/// Groups routine disk reads into audit windows, so that hard disks can spin down in between. Each audit period has
+/// three windows, which start at the same time on all nodes and are numbered from the Unix epoch. <para>A node's audit
+/// cycle (round) is three consecutive windows, starting with one that its id selects. In that window the node scrubs
+/// its data and its primary auditors challenge it. Backup auditors use the other two.</para>
 /// </summary>
 public static class AuditTimeWindows
 {
-    /// <summary>Number of time windows in each audit period: one for each node assigned to audit a replica.</summary>
+    /// <summary>Number of audit windows per audit period. Each of a replica's auditors has its own.</summary>
     internal const int PerPeriod = AuditSchedule.PerCopy;
 
-    /// <summary>
-    /// Returns when a node's current audit cycle started, in Unix milliseconds. A cycle consists of three time windows
-    /// in which other nodes check that node's replicas.
-    /// </summary>
+    /// <summary>Returns when a node's current audit cycle started, in Unix milliseconds.</summary>
     public static long GetRoundStartMs(NodeId holder, long unixMs, TimingProfile timings)
     {
         var window = GetWindow(unixMs, timings);
         return GetStartMs(window - GetPlaceInRound(holder, window), timings);
     }
 
-    /// <summary>
-    /// Returns the sequence number of the latest time window for replica audits that started at or before the given
-    /// time.
-    /// </summary>
+    /// <summary>Returns the number of the latest audit window to start at or before the given time.</summary>
     internal static long GetWindow(long unixMs, TimingProfile timings) =>
         (unixMs * PerPeriod + PerPeriod - 1) / timings.AuditMs;
 
-    /// <summary>Returns when the given time window for routine replica audits starts, in Unix milliseconds.</summary>
+    /// <summary>Returns when an audit window starts, in Unix milliseconds.</summary>
     internal static long GetStartMs(long window, TimingProfile timings) => window * timings.AuditMs / PerPeriod;
 
-    /// <summary>
-    /// Returns the position, 0 to 2, of a time window in the given node's audit cycle. A cycle has three windows, and
-    /// the node's id determines which comes first.
-    /// </summary>
+    /// <summary>Returns the position, 0 to 2, of an audit window in a node's audit cycle.</summary>
     internal static int GetPlaceInRound(NodeId holder, long window) =>
         (int)((window + PerPeriod - (long)(RendezvousHashing.ComputeNodeDigest(holder) % PerPeriod)) % PerPeriod);
 
@@ -50,9 +41,6 @@ public static class AuditTimeWindows
         Math.Max(timings.AuditMs / 48, Math.Min(slices, timings.AuditMs / 8 / GetTurnGapMs(timings)) *
             GetTurnGapMs(timings));
 
-    /// <summary>
-    /// Returns the minimum time between two routine storage audits that one node sends to the same peer, in
-    /// milliseconds.
-    /// </summary>
+    /// <summary>Returns the minimum time between two routine audits of the same peer by this node.</summary>
     internal static long GetTurnGapMs(TimingProfile timings) => Math.Max(1, timings.PlanMs / 120);
 }

@@ -26,10 +26,10 @@ internal enum AuditVerdict
     Failed,
 }
 
-/// <summary>The circumstances in which an audit (a challenge to prove that a replica is stored) ended.</summary>
-/// <param name="UnixMs">The time at which it ended.</param>
-/// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
-/// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
+/// <summary>The facts, besides the answer itself, that decide an audit's verdict.</summary>
+/// <param name="UnixMs">When the audit ended.</param>
+/// <param name="IsAdvertised">Whether the audited node still advertises the slice, on an available volume.</param>
+/// <param name="HolderStartMs">When the audited node says that it started, in Unix milliseconds.</param>
 /// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
 internal readonly record struct ConditionsAtAuditEnd(
     long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
@@ -46,8 +46,7 @@ internal readonly record struct ConditionsAtAuditEnd(
 public sealed class AuditTracker
 {
     /// <summary>
-    /// Number of consecutive data blocks (Merkle leaves) that a node must return correctly after a failed audit, before
-    /// its replica counts again.
+    /// Number of consecutive correct blocks (Merkle leaves) after which a failed replica counts again.
     /// </summary>
     public const int ClearingLeaves = 16;
 
@@ -63,7 +62,6 @@ public sealed class AuditTracker
     /// <summary>Returns the audit history of a replica.</summary>
     public ReplicaAuditHistory Get(ReplicaKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
 
-    /// <summary>Restores a history saved by an earlier run.</summary>
     internal void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
     /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
@@ -71,8 +69,7 @@ public sealed class AuditTracker
 
     /// <summary>
     /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
-    /// passed audit becomes stale, since its age is unknown. A failure stays in force and is retried as if it had
-    /// happened now.
+    /// pass becomes stale, since its age is unknown. A failed replica stays failed, dated now.
     /// </summary>
     internal List<ReplicaKey> CorrectFutureTimes(long unixMs, TimingProfile timings)
     {
@@ -90,17 +87,13 @@ public sealed class AuditTracker
         return changed.ConvertAll(copy => copy.Key);
     }
 
-    /// <summary>Deletes the audit history of a replica.</summary>
     internal void Forget(ReplicaKey copy)
     {
         _copies.Remove(copy);
         Failed = Failed.Remove(copy);
     }
 
-    /// <summary>
-    /// Records the outcome of an audit that requested <paramref name="leaves"/> data blocks (Merkle leaves) of a
-    /// replica, and returns the verdict.
-    /// </summary>
+    /// <summary>Records the outcome of a challenge for <paramref name="leaves"/> blocks.</summary>
     internal AuditVerdict RecordOutcome(
         ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context,
         TimingProfile timings, string fault = "")

@@ -10,11 +10,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Checks that nodes which announced a download of a model slice are making progress. Each challenge requests one block
-/// (Merkle leaf) of the data downloaded since the last correct answer. A challenge is due after half of the
-/// announcement's lifetime, and at most once per quarter of it. A correct answer extends the announcement, by as much
-/// as nodes that do not check would extend it for a progress report. A missing answer has no effect. After one wrong
-/// answer, or two denials of having the data, this node ignores the announcement. Results are not gossiped.
+/// Asks other nodes to prove the progress that their fetch claims report. Each challenge requests one block (Merkle
+/// leaf) of the data downloaded since the last correct answer. It is due after half of the claim's lifetime, and at
+/// most once per quarter of it. <para>A correct answer makes this node accept the reported progress, which extends the
+/// claim just as it does on nodes that ask for no proof. A missing answer has no effect. After one wrong answer, or two
+/// denials of having the data, this node ignores the claim. Results are not gossiped.</para>
 /// </summary>
 internal sealed class FetchProgressChallenger(
     CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
@@ -42,9 +42,7 @@ internal sealed class FetchProgressChallenger(
     /// <summary>Number of challenges since startup, and how many got the correct Merkle leaf in reply.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>
-    /// Sets which of the other nodes' announced downloads this node challenges for proof of progress.
-    /// </summary>
+    /// <summary>Sets the fetch claims to challenge.</summary>
     public void SetClaimsToCheck(ImmutableArray<FetchProgressCheck> checks, Instant now)
     {
         _checks = checks;

@@ -9,30 +9,29 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Schedules this node's routine audits of other nodes' replicas. Audits run in recurring time slots
-/// (<see cref="AuditTimeWindows"/>), and each replica is audited once per cycle of three slots. Its auditors are
-/// assigned when the cycle starts. Auditor k acts in slot k, or in a later one if the replica has still not passed an
-/// audit. A node that was offline during a slot is audited when it returns. An overdue replica may be audited before
-/// the auditor's own slot, or between slots after a missed one.
+/// Schedules this node's routine audits. Each replica is audited once per audit cycle of three windows
+/// (<see cref="AuditTimeWindows"/>), by auditors assigned when the cycle starts. The primary auditor acts from the
+/// first window on, and the backups from the second and third, until the replica has passed. <para>A node that was
+/// offline during a window is audited when it returns. An overdue replica is audited sooner: by a backup whose
+/// predecessors are offline, or between windows by an auditor that missed one.</para>
 /// </summary>
 internal sealed class RoutineAuditPlanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>
-    /// Maximum network size in which a node makes up for all the audits that it did not run at their regular time. In a
-    /// larger network, other auditors are likely to step in. Also, so many nodes start each day that their late audits
-    /// would keep disks from spinning down.
+    /// Up to this many nodes, an auditor that missed a window catches up on all its audits. In a larger network other
+    /// auditors are likely to step in, and late audits from every node that starts would keep disks spinning.
     /// </summary>
     private const int MaxNodesToCatchUp = 8;
 
     private readonly SortedSet<NodeId> _missed = [];
 
-    /// <summary>
-    /// The schedule for auditing one node's replicas. A replica's auditors are ranked from 0 (the primary). This node
-    /// audits a replica if its rank is at most <c>MaxRank</c> or the audit is overdue. The audits start at the
-    /// monotonic time <c>FromMs</c> + rank * <c>StepMs</c> and are spread over <c>LengthMs</c>. <c>StepMs</c> is 0
-    /// except when making up for missed audits.
-    /// </summary>
+    /// <summary>When this node audits one peer's replicas.</summary>
+    /// <param name="MaxRank">This node skips a replica if its auditor rank (0 for the primary) is higher than this,
+    /// unless the replica is overdue.</param>
+    /// <param name="FromMs">Monotonic time at which the audits start.</param>
+    /// <param name="LengthMs">Time over which the audits are spread.</param>
+    /// <param name="StepMs">Extra delay per auditor rank; 0 except when catching up on missed audits.</param>
     private readonly record struct HolderAuditTiming(int MaxRank, long FromMs, long LengthMs, long StepMs);
 
     /// <summary>
@@ -42,17 +41,16 @@ internal sealed class RoutineAuditPlanner(
     private sealed record RoutineAudit(ReplicaKey Copy, int Rank, long PassedMs);
 
     /// <summary>
-    /// Returns the number of the audit period (epoch) that determines a replica's current auditors. It is the period in
-    /// which the audited node's current audit cycle started.
+    /// Returns the epoch that selects a replica's auditors: the one in which its node's audit cycle started.
     /// </summary>
     public static long GetEpoch(ReplicaKey copy, long unixMs, TimingProfile timings) =>
         AuditSchedule.GetEpoch(copy, AuditTimeWindows.GetRoundStartMs(copy.Holder, unixMs, timings), timings);
 
     /// <summary>
-    /// Returns a cutoff in Unix ms: a replica that has passed an audit since then needs no routine audit now. The
-    /// cutoff is the start of the audited node's current audit cycle, less the time resolution of audit reports. It is
-    /// at most 11/12 of a cycle ago. Otherwise a node that is online only just before its cycle starts would be audited
-    /// only every second cycle.
+    /// Returns a Unix time in milliseconds: a replica that has passed an audit since then needs no routine audit now.
+    /// This is the start of its node's audit cycle, less the time resolution of audit reports. <para>It is never more
+    /// than 11/12 of a period ago. Without that cap, a pass just before a cycle starts would cover the whole cycle, and
+    /// a node that is online only at that hour would be audited half as often.</para>
     /// </summary>
     public static long GetSufficientPassMs(NodeId holder, long unixMs, TimingProfile timings) => Math.Max(
         AuditTimeWindows.GetRoundStartMs(holder, unixMs, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod,
@@ -61,10 +59,7 @@ internal sealed class RoutineAuditPlanner(
     /// <summary>Records that a node was offline when its routine audit was due, to audit it when it returns.</summary>
     public void NoteMissed(NodeId holder) => _missed.Add(holder);
 
-    /// <summary>
-    /// Queues this node's routine audits for the latest of the recurring time slots in which audits run. Call once per
-    /// slot.
-    /// </summary>
+    /// <summary>Queues this node's routine audits for the current audit window. Call it once per window.</summary>
     public void PlanWindow(SwarmView view, Func<AuditSchedule> getSchedule, Instant now)
     {
         _missed.Clear();
@@ -102,9 +97,8 @@ internal sealed class RoutineAuditPlanner(
     }
 
     /// <summary>
-    /// Schedules audits that were missed at their regular time. The primary auditor first gives a restarted node time
-    /// to load its replicas. Backup auditors follow within hours, because at the next regular time they may not be
-    /// online together with that node.
+    /// Schedules audits that missed their window. The primary auditor first gives a restarted node time to load its
+    /// replicas. The backups follow within hours, because they or that node may be offline in the next window.
     /// </summary>
     private static HolderAuditTiming PlanCatchUp(long lengthMs, TimingProfile timings, Instant now) =>
         new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
@@ -179,8 +173,7 @@ internal sealed class RoutineAuditPlanner(
 
     /// <summary>
     /// Queues the audits of one node, grouped by model so that both nodes load each model's metadata only once. The
-    /// model that has gone longest without passing an audit comes first, so that audits for which time ran out are not
-    /// missed again.
+    /// model that has gone longest without a pass comes first, so that the same models are not always left over.
     /// </summary>
     private void QueueBatches(List<List<RoutineAudit>> batches, HolderAuditTiming plan, long roundMs)
     {

@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>The reason for an audit. If two apply, the one declared later takes precedence.</summary>
 internal enum AuditCause
 {
-    /// <summary>It is this node's turn to audit the replica under the regular schedule.</summary>
+    /// <summary>A routine audit.</summary>
     Turn,
     /// <summary>The node that stores the replica has restarted.</summary>
     Restart,
@@ -13,7 +13,7 @@ internal enum AuditCause
     FirstHolding,
     /// <summary>In an earlier challenge, the node said that it did not have the model slice.</summary>
     Denial,
-    /// <summary>This replica, or another on the same node, failed an audit.</summary>
+    /// <summary>A follow-up to a failed audit or timed challenge of the same node.</summary>
     Failure,
 }
 

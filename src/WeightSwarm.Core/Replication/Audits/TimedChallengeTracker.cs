@@ -2,13 +2,11 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>
-/// How a peer has answered requests to hash parts of one replica within a time limit, since this daemon started.
-/// </summary>
+/// <summary>A peer's answers to timed challenges for one replica, since this daemon started.</summary>
 /// <param name="InTime">Number of correct answers within the time limit.</param>
 /// <param name="Slow">Number of correct but late answers.</param>
 /// <param name="Different">Number of answers with a different hash.</param>
-/// <param name="Unclear">Number of missing or unclear answers.</param>
+/// <param name="Unclear">Number of challenges that ended without a hash to compare.</param>
 /// <param name="WasSlow">Whether the last correct answer was late.</param>
 public sealed record TimedChallengeResults(int InTime, int Slow, int Different, int Unclear, bool WasSlow)
 {
@@ -28,11 +26,10 @@ public sealed class TimedChallengeTracker
     /// <summary>All challenged replicas, in key order.</summary>
     public IReadOnlyDictionary<ReplicaKey, TimedChallengeResults> Copies => _copies;
 
-    /// <summary>Returns the results for a replica.</summary>
+    /// <summary>Returns the timed challenge results of a replica; all zero if it was never challenged.</summary>
     public TimedChallengeResults Get(ReplicaKey copy) =>
         _copies.GetValueOrDefault(copy, TimedChallengeResults.None);
 
-    /// <summary>Records the outcome of a challenge.</summary>
     internal void RecordOutcome(ReplicaKey copy, TimedHashOutcome outcome)
     {
         var results = Get(copy);
@@ -45,6 +42,5 @@ public sealed class TimedChallengeTracker
         };
     }
 
-    /// <summary>Deletes the results for a replica.</summary>
     internal void Forget(ReplicaKey copy) => _copies.Remove(copy);
 }

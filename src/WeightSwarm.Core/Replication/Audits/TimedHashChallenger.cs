@@ -9,12 +9,12 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Checks that other nodes store their replicas locally, by timing how fast they hash parts of them. Each node that
-/// stores a model slice challenges every other such node once per <see cref="TimingProfile.TimedChallengeMs"/>. The
-/// time is derived from the two nodes and the slice, and falls in a period when audits wake the disks anyway.
-/// Challenges run one at a time and only while both nodes are online; a missed one waits for the next period. A late
-/// answer counts only if an immediate second challenge is late too, because the first may have waited for a disk to
-/// spin up.
+/// Sends timed challenges, which check that a peer stores a replica locally: it must hash random ranges of the slice
+/// faster than it could download them. Each holder of a slice challenges every other holder once per
+/// <see cref="TimingProfile.TimedChallengeMs"/>, at a fixed pseudo-random moment within an audit window, when the disks
+/// are awake anyway. <para>Challenges run one at a time and only while both nodes are online; a missed one is skipped.
+/// A late answer counts only if an immediate second challenge is late too, because the first may have waited for a disk
+/// to spin up.</para>
 /// </summary>
 internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
 {
@@ -28,9 +28,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
 
     public TimedChallengeTracker Tracker { get; } = new();
 
-    /// <summary>
-    /// The monotonic time at which to send the next challenge, or to look for replicas that are due for one.
-    /// </summary>
+    /// <summary>Monotonic time at which <see cref="Update"/> next has work to do.</summary>
     public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
 
     public void Update(SwarmView view, Instant now)
@@ -47,8 +45,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>
-    /// Records the result of a timed challenge. Returns true if the other node's hash differed from this node's, in
-    /// which case its replica must be audited.
+    /// Records a timed challenge's outcome. Returns true if the peer's hash of the slice ranges differed from this
+    /// node's, in which case the replica must be audited.
     /// </summary>
     public bool OnChallengeEnded(CoreInput.TimedChallengeEnded ended)
     {
@@ -72,9 +70,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         return nonce;
     }
 
-    /// <summary>
-    /// Finds the replicas that are due for a timed challenge before this method next runs, and queues them.
-    /// </summary>
+    /// <summary>Queues the timed challenges that fall due before the next scan.</summary>
     private void Scan(SwarmView view, Instant now)
     {
         var timings = view.Policy.Timings;
@@ -110,8 +106,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>
-    /// Returns the first time at or after <paramref name="from"/> at which this node should challenge a replica, in
-    /// Unix milliseconds.
+    /// Returns the Unix time of a replica's first timed challenge at or after <paramref name="from"/>.
     /// </summary>
     private long GetChallengeTimeMs(ReplicaKey copy, long from, TimingProfile timings)
     {
@@ -124,9 +119,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>
-    /// Moves a challenge's time into the latest audit window that began by then. Audits are grouped into such windows
-    /// so that disks can sleep in between. The first sixth of the window is avoided, so that audits have usually woken
-    /// the challenged node's disk and spin-up does not delay the answer.
+    /// Maps a time into the audit window that started most recently before it. Skips the first sixth of the window, so
+    /// that audits have usually woken the peer's disk and spin-up does not delay the answer.
     /// </summary>
     private static long MoveIntoWindow(long ms, TimingProfile timings)
     {

@@ -7,13 +7,9 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// A slice in the <see cref="ReadThroughCache"/>, with the facts that decide whether it may be evicted.
+/// A slice in the <see cref="ReadThroughCache"/>. <c>Need</c> is how urgently the network needs it as a replica.
+/// <c>Holders</c> are the online nodes that advertise the slice and have not announced that they will delete it.
 /// </summary>
-/// <param name="Model">The slice's model.</param>
-/// <param name="Slice">The slice's index.</param>
-/// <param name="Bytes">The slice's size.</param>
-/// <param name="Need">How urgently the network needs this node's copy as a replica.</param>
-/// <param name="Holders">The online nodes that advertise the slice and have no intent to release it.</param>
 internal sealed record CachedSlice(
     Hash256 Model, int Slice, long Bytes, RepairUrgency Need, ImmutableArray<NodeId> Holders)
 {
@@ -23,7 +19,9 @@ internal sealed record CachedSlice(
     public bool IsSpare => Need == RepairUrgency.None && !Holders.IsEmpty;
 }
 
-/// <summary>Determines which cached slices the network needs as replicas. Valid for one view at one time.</summary>
+/// <summary>
+/// Determines which cached slices the network needs as replicas. Create a new instance for each decision.
+/// </summary>
 internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState replication, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);

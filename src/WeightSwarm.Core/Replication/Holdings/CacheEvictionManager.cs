@@ -9,14 +9,14 @@ namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>The size of the HTTP endpoint's slice cache, broken down by whether the data can be evicted.</summary>
 /// <param name="SpareBytes">Bytes that can be evicted now, if another node proves that it stores them.</param>
-/// <param name="BusyBytes">Bytes that other readers are using, or that are still being fetched for them.</param>
-/// <param name="KeptBytes">Bytes that the network needs, or that no other node can prove it stores.</param>
+/// <param name="BusyBytes">Bytes that other HTTP requests are reading or waiting for.</param>
+/// <param name="KeptBytes">Bytes of slices that lack replicas, or whose replicas could not be proved.</param>
 public readonly record struct CacheSpaceBreakdown(long SpareBytes, long BusyBytes, long KeptBytes);
 
 /// <summary>
-/// Decides when slices leave the <see cref="ReadThroughCache"/>. A slice that the network needs is promoted to a
-/// replica. The others are evicted in batches (rounds) when a fetch or the owner needs their space, each only after
-/// another node has proved that it stores the slice. See docs/internals/releases.md.
+/// Decides when slices leave the <see cref="ReadThroughCache"/>. A slice that has too few replicas is promoted to a
+/// replica. The others are evicted in batches (rounds) when a fetch needs disk space or the owner reclaims some, each
+/// only after another node has proved that it stores the slice. See docs/internals/releases.md.
 /// </summary>
 internal sealed class CacheEvictionManager(
     CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)
@@ -95,7 +95,10 @@ internal sealed class CacheEvictionManager(
         if (view is not null) StartRound(view, now);
     }
 
-    /// <summary>Starts a cache eviction for a download, unless one is running or it cannot free enough.</summary>
+    /// <summary>
+    /// Starts evicting cached slices to make space for a download. Does nothing if a round is running, or if too little
+    /// can be evicted.
+    /// </summary>
     public void OnEvictionRequested(CoreInput.EvictionRequested request, SwarmView? view, Instant now)
     {
         if (view is null || IsRoundRunning) return;

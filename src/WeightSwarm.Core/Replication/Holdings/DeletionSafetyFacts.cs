@@ -7,12 +7,12 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>Another node that advertises the model slice that this node wants to delete.</summary>
 /// <param name="Node">The holder's id.</param>
 /// <param name="Domains">The holder's failure domains. Two holders that share one count once.</param>
-/// <param name="Counts">Whether the holder is online, not draining, and not releasing the slice for its owner.</param>
+/// <param name="Counts">Whether the replica is online, has not failed an audit and is not being given up.</param>
 /// <param name="OnProbation">Whether the holder is new or has failed too many audits.</param>
 internal sealed record OtherSliceHolder(
     NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
 
-/// <summary>What this node knows when deciding whether it may delete its replica of a model slice.</summary>
+/// <summary>The inputs from which this node decides whether it may delete its replica of a model slice.</summary>
 internal sealed record DeletionSafetyFacts
 {
     public required int Target { get; init; }
@@ -39,15 +39,13 @@ internal sealed record DeletionSafetyFacts
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
     public int Neighbours { get; init; }
-    /// <summary>
-    /// Whether this node is below its limit on pending replica deletions, and so may announce another.
-    /// </summary>
+    /// <summary>Whether this node is below its limit on announced deletions.</summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>
-    /// Returns the number of replicas that must exist elsewhere before this one is deleted; normally the model's
-    /// target. Deleting a surplus replica requires a safety margin on top, unless <see cref="IsFragment"/> is set. When
-    /// making space for another model, <see cref="CopiesToLeave"/> overrides the target.
+    /// Returns how many replicas must exist elsewhere before this one is deleted; normally the target. Deleting a
+    /// surplus replica requires <see cref="ReplicaDeletionProcedure.TrimMargin"/> more, unless this node has only a
+    /// fragment of the model. When making space for another model, <see cref="CopiesToLeave"/> overrides the target.
     /// </summary>
     public int GetRequiredReplicas(SliceDeletionReason reason) =>
         reason == SliceDeletionReason.MakeRoom ? CopiesToLeave ?? Target

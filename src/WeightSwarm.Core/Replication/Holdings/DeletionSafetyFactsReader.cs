@@ -9,14 +9,16 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Reads from the network view the facts that decide if a local model slice may be deleted.</summary>
+/// <summary>Finds, in the view, the other replicas of slices that this node may want to delete.</summary>
 internal sealed class DeletionSafetyFactsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
     private readonly SortedDictionary<Hash256, HolderRetentionRanking> _orders = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
 
-    /// <summary>Returns the facts that decide if a model slice may be deleted; null for an unknown model.</summary>
+    /// <summary>
+    /// Returns a slice's target, other holders and their deletion intents; null for an untracked model.
+    /// </summary>
     public DeletionSafetyFacts? Read(Hash256 model, int slice)
     {
         if (view.Find(model) is not { IsWatched: true } seen) return null;
@@ -67,7 +69,6 @@ internal sealed class DeletionSafetyFactsReader(SwarmView view, NodeId self, Ins
         return new OtherSliceHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
     }
 
-    /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
     private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
     {
         if (view.Policy.Domains != FailureDomainRule.Subnet) return [];

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>A model that this node cannot hand over, because too few other nodes can hold it.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">The number of replicas that must remain elsewhere.</param>
-/// <param name="ReachableTarget">The highest target at which the handover would finish; 0 if there is none.</param>
+/// <param name="ReachableTarget">The highest target that the replicas elsewhere already meet; may be 0.</param>
 public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
 {
     /// <summary>
@@ -36,8 +36,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     }
 
     /// <summary>
-    /// Returns how many replicas the worst-affected slice would have left on online nodes if this node emptied its
-    /// donated folders now. Considers every slice in them, including those that another node could take over.
+    /// Returns the fewest online replicas that other nodes now have of any slice in this node's donated folders.
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {

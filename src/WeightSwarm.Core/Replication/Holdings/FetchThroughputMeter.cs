@@ -35,10 +35,7 @@ internal sealed class FetchThroughputMeter
     public void Add(long bytes, bool isComplete) =>
         (_bytes, _slices) = (_bytes + bytes, _slices + (isComplete ? 1 : 0));
 
-    /// <summary>
-    /// Estimates the bytes and model slices that this node can fetch between two runs of the replication planner, at
-    /// the measured rate.
-    /// </summary>
+    /// <summary>Estimates the bytes and slices that this node can fetch in one planning interval.</summary>
     public FetchThroughput Get(TimingProfile timings)
     {
         var intervals = Math.Max((double)_busyMs / timings.PlanMs, 1.0 / MaxExtrapolation);

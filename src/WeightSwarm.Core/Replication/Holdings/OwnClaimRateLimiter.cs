@@ -17,10 +17,7 @@ internal sealed class OwnClaimRateLimiter
     public void OnPublished(TimingProfile timings, Instant now) =>
         _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
 
-    /// <summary>
-    /// Whether this node can announce a full batch of fetches without exceeding its peers' rate limit. A full batch is
-    /// the most that one run of the replication planner can start.
-    /// </summary>
+    /// <summary>Whether peers would accept as many new fetch claims as one planner pass can publish.</summary>
     public bool AllowsBatch(TimingProfile timings, Instant now) =>
         _claims.Has(GetRate(timings), FetchAnnouncementBudget.MaxClaims, now.MonotonicMs);
 

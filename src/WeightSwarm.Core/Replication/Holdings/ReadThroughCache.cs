@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks the model slices fetched only to serve clients (readers) of the HTTP endpoint, and which are being read. A
-/// slice is persistently <i>marked</i> as cache data before its fetch starts. Unmarked slices on disk are treated as
-/// replicas, so losing a mark never puts data at risk.
+/// Tracks the model slices that were fetched only for clients (readers) of the HTTP endpoint, and the reads in
+/// progress. A slice is persistently <i>marked</i> as cache data before its fetch starts. Unmarked slices on disk are
+/// treated as replicas, so losing a mark never puts data at risk.
 /// </summary>
 internal sealed class ReadThroughCache(CoreOutputCollector outbox)
 {
@@ -54,7 +54,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         Save(model);
     }
 
-    /// <summary>Removes slices from the cache, and returns those of them that are on disk.</summary>
+    /// <summary>Removes cache marks without deleting data. Returns the unmarked slices that are on disk.</summary>
     public SliceSet Unmark(Hash256 model, IEnumerable<int> slices)
     {
         var marks = GetMarks(model);
@@ -68,10 +68,9 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         return stored;
     }
 
-    /// <summary>Removes a whole model from the cache, and returns its slices that are on disk.</summary>
     public SliceSet Unmark(Hash256 model) => Unmark(model, GetMarks(model).Keys);
 
-    /// <summary>Records that slices are on disk, and returns those of them that are not part of the cache.</summary>
+    /// <summary>Records that slices are on disk. Returns those without a cache mark, which are replicas.</summary>
     public SliceSet OnStored(Hash256 model, SliceSet slices)
     {
         if (!_marks.TryGetValue(model, out var marks)) return slices;
@@ -79,7 +78,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         return SliceSet.Create(slices.Slices.Where(slice => !marks.ContainsKey(slice)));
     }
 
-    /// <summary>Records that slices are damaged or inaccessible. They rejoin the cache if they are restored.</summary>
+    /// <summary>Records that slices are damaged or inaccessible. They keep their cache marks.</summary>
     public void OnUnavailable(Hash256 model, SliceSet slices)
     {
         if (Stored.TryGetValue(model, out var stored)) SetStored(model, stored.Slices.Except(slices.Slices));

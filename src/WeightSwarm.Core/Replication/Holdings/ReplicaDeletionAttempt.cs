@@ -10,11 +10,10 @@ namespace WeightSwarm.Core.Replication.Holdings;
 public enum ReplicaDeletionPhase
 {
     /// <summary>
-    /// The node wants to delete its replica but has not announced that yet. Either its waiting time has not passed, or
-    /// it knows of too few other replicas.
+    /// The deletion is not announced yet, because its initial delay is running or a safety condition is not met.
     /// </summary>
     Waiting,
-    /// <summary>The intent to delete is announced, and given time to reach the model slice's other nodes.</summary>
+    /// <summary>The deletion is announced, and the node waits for that to reach the slice's other holders.</summary>
     Announced,
     /// <summary>The other nodes that store the model slice are being asked to prove that they have it.</summary>
     Collecting,
@@ -31,7 +30,7 @@ internal sealed record ReplicaDeletionAttempt
     public required int Slice { get; init; }
     public required SliceDeletionReason Reason { get; init; }
     public ReplicaDeletionPhase Phase { get; init; }
-    /// <summary>Monotonic time when the phase ends; for Waiting and BackingOff, the earliest it may end.</summary>
+    /// <summary>Monotonic time at which <see cref="Phase"/> ends. Waiting and BackingOff may last longer.</summary>
     public required long DueMs { get; init; }
     /// <summary>
     /// The time of this node's deletion announcement, and its node id. They decide who goes first when several nodes
@@ -41,8 +40,8 @@ internal sealed record ReplicaDeletionAttempt
     /// <summary>Number of overlay neighbours when this node announced its intent to delete the replica.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Nodes that announced, before this node did, that they would delete the same model slice. Their replicas do not
-    /// count as remaining copies, even if they cancel: their earlier proofs of possession cannot be relied on.
+    /// Nodes that announced the deletion of the same slice before this node did. Their replicas do not count for the
+    /// rest of this attempt, even if they withdraw: a proof from a node that meant to delete cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
     /// <summary>Results of asking other nodes to prove they store the model slice; no entry if not asked.</summary>

@@ -9,11 +9,11 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The conditions on this node that determine whether it may delete replicas.</summary>
-/// <param name="BlockedReason">The reason why it may not release anything, or null if it may.</param>
-/// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
-/// <param name="MonitorsUnreachable">Whether fewer than half of its monitors are reachable.</param>
-/// <param name="Neighbours">Number of neighbours in the overlay.</param>
+/// <summary>The state of this node that determines whether it may delete replicas.</summary>
+/// <param name="BlockedReason">Why this node may delete nothing now, or null if it may.</param>
+/// <param name="ClockSuspect">Whether the wall clock is unreliable. If so, deadlines to free space are ignored.</param>
+/// <param name="MonitorsUnreachable">Whether fewer than half of the peers that probe this node are reachable.</param>
+/// <param name="Neighbours">Number of neighbours in the gossip overlay.</param>
 internal readonly record struct ReplicaDeletionConditions(
     string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
 
@@ -37,7 +37,7 @@ internal sealed class ReplicaDeletionManager(
     /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
     public const int MaxPending = 32;
 
-    /// <summary>Maximum number of announced deletions that remove surplus replicas.</summary>
+    /// <summary>How many of the <see cref="MaxPending"/> announced deletions may be of surplus replicas.</summary>
     public const int MaxTrims = 8;
 
     private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
@@ -47,10 +47,10 @@ internal sealed class ReplicaDeletionManager(
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
-    /// <summary>Whether there is work to do between planner passes.</summary>
+    /// <summary>Whether a deletion is under way, or an intent from before the restart must be withdrawn.</summary>
     public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
 
-    /// <summary>Whether the passage of time alone can change which model slices are deleted.</summary>
+    /// <summary>Whether <see cref="Plan"/> must keep running even if the view does not change.</summary>
     public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
@@ -58,7 +58,7 @@ internal sealed class ReplicaDeletionManager(
     /// <summary>Schedules the withdrawal of a deletion notice published before the last restart.</summary>
     public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
 
-    /// <summary>Returns when this node announced it would delete a model slice (Unix milliseconds), or 0.</summary>
+    /// <summary>Returns the Unix time in milliseconds of this node's current intent to delete a slice, or 0.</summary>
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
 
@@ -149,8 +149,8 @@ internal sealed class ReplicaDeletionManager(
             ? facts with { CopiesToLeave = _selector.Find(release.Model, release.Slice)?.CopiesToLeave } : null;
 
     /// <summary>
-    /// Adds this node's own state to the facts that decide whether a model slice may be deleted. If the model is
-    /// unknown, no node can prove that it stores the slice, so the slice is deleted only when a deadline passes.
+    /// Adds this node's own state to the inputs of a deletion. An unknown model has no holders to ask for proof, so its
+    /// slices are deleted only once the deadline to free space has passed.
     /// </summary>
     private DeletionSafetyFacts CompleteFacts(
         ReplicaDeletionAttempt release, DeletionSafetyFacts? facts, ReplicaDeletionConditions conditions, Instant now)
@@ -216,8 +216,8 @@ internal sealed class ReplicaDeletionManager(
     }
 
     /// <summary>
-    /// Announces that this node no longer stores the model slice, then moves its data to the trash. The earlier notice
-    /// of the planned deletion is left to expire, since it only makes other nodes more cautious.
+    /// Announces that this node no longer stores the slice, then moves its data to the trash. The deletion intent is
+    /// left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(
         ReplicaDeletionAttempt release, int copiesLeft, bool unproven, TimingProfile timings, Instant now)

@@ -42,8 +42,10 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// </summary>
     public const int TrimMargin = 2;
 
-    /// <summary>Maximum number of nodes asked to prove their replica per deletion attempt.</summary>
+    /// <summary>Maximum number of holders that one deletion attempt asks for a proof of possession.</summary>
     public const int MaxChallenged = 64;
+
+    private const string MonitorsUnreachableText = "this node reaches fewer than half of the nodes that monitor it";
 
     public ReplicaDeletionStep Advance(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
     {
@@ -63,9 +65,9 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>
-    /// Records another node's answer to a storage challenge. <paramref name="ticketMs"/> is when that node announced
-    /// deleting its own replica, or 0. If it announced before this node did, its replica is not counted, even if gossip
-    /// has not yet delivered the announcement.
+    /// Records a holder's answer to a challenge. <paramref name="ticketMs"/> is the time of the holder's own intent to
+    /// delete the slice, or 0. If that is older than this node's intent, the holder's replica does not count, even if
+    /// gossip has not delivered the intent yet.
     /// </summary>
     public static ReplicaDeletionAttempt RecordProof(
         ReplicaDeletionAttempt release, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)
@@ -81,10 +83,9 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>
-    /// Counts independent replicas: takes the nodes in order, and skips each that shares a known failure domain with
-    /// one already counted. Nodes that are new or have failed too many audits are taken last. They count for at most a
-    /// third of the target (rounded down), because one operator may control them all. Placement relaxes that limit when
-    /// nodes are scarce, but deletion never does.
+    /// Counts replicas, at most one per failure domain. Nodes on probation (new, or failing audits) are considered last
+    /// and may supply at most a third of the target, rounded down, because one operator may control them all. Placement
+    /// relaxes that limit when nodes are scarce, but deletion never does.
     /// </summary>
     public static int CountIndependent(IEnumerable<OtherSliceHolder> holders, int target)
     {
@@ -116,7 +117,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     public static int CountAvailable(DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
-    /// <summary>Counts the replicas in distinct failure domains that were proven to exist in this attempt.</summary>
+    /// <summary>Counts the replicas proved during this attempt, at most one per failure domain.</summary>
     public static int CountProven(ReplicaDeletionAttempt release, DeletionSafetyFacts facts) =>
         CountIndependent(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&
@@ -130,9 +131,9 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
             return KeepWaiting(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
         if (facts.BlockedReason is { } why) return KeepWaiting(release, why);
         if (facts.MonitorsUnreachable)
-            return KeepWaiting(release, "fewer than half of this node's monitors are reachable");
+            return KeepWaiting(release, MonitorsUnreachableText);
         if (now.MonotonicMs < release.DueMs) return KeepWaiting(release, "waiting for its turn");
-        if (!facts.MayAnnounce) return KeepWaiting(release, "waiting for this node's other releases to finish");
+        if (!facts.MayAnnounce) return KeepWaiting(release, "waiting for this node's other deletions to finish");
         var announced = release with
         {
             Phase = ReplicaDeletionPhase.Announced,
@@ -142,7 +143,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
             Excluded = [],
             Challenged = [],
             Proofs = ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty,
-            StatusText = "announced; waiting for the announcement to reach all nodes",
+            StatusText = "waiting for all nodes to learn of the planned deletion",
         };
         return new ReplicaDeletionStep(Exclude(announced, facts), ReplicaDeletionAction.Announce);
     }
@@ -151,10 +152,10 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     {
         if (facts.BlockedReason is { } why) return Withdraw(release, now, why);
         if (facts.MonitorsUnreachable)
-            return Withdraw(release, now, "fewer than half of this node's monitors are reachable");
+            return Withdraw(release, now, MonitorsUnreachableText);
         if (2 * facts.Neighbours < release.NeighboursAtStart)
             return Withdraw(
-                release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} neighbours are left");
+                release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} peers are still connected");
         if (CheckClockJump(release, now) is { } clockJump) return Withdraw(release, now, clockJump);
         if (release.Phase == ReplicaDeletionPhase.Announced)
             return now.MonotonicMs < release.DueMs
@@ -164,16 +165,16 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>
-    /// Returns a reason to call off an announced replica deletion if the machine slept or its clock was changed, since
-    /// the announcement may have expired on other nodes. Otherwise null.
+    /// Returns a reason to withdraw the deletion if the machine slept or its clock was changed, since other nodes may
+    /// by now consider the intent expired. Otherwise null.
     /// </summary>
     private string? CheckClockJump(ReplicaDeletionAttempt release, Instant now)
     {
         var ageMs = now.UnixMs - release.Ticket.IssuedMs;
         return ageMs < -timings.ClockSkewMs
             || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
-            ? "the system clock jumped during the wait (it shows a wait of " +
-                $"{DurationFormatter.FormatCompact(Math.Abs(ageMs))})"
+            ? "the system clock jumped after the deletion was announced (by that clock, " +
+                $"{DurationFormatter.FormatCompact(Math.Abs(ageMs))} {(ageMs < 0 ? "from now" : "ago")})"
             : null;
     }
 
@@ -186,7 +187,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
             Phase = ReplicaDeletionPhase.Collecting,
             DueMs = now.MonotonicMs + timings.ProofValidityMs,
             Challenged = [.. asked.Select(h => h.Node)],
-            StatusText = "asking the other holders for proof",
+            StatusText = "asking other nodes to prove that they have copies",
         };
         return collecting.Challenged.IsEmpty
             ? Decide(collecting, facts, now) : new ReplicaDeletionStep(collecting, ReplicaDeletionAction.Challenge);
@@ -203,7 +204,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
                 ReplicaDeletionAction.Complete);
         if (!release.Challenged.IsEmpty && now.MonotonicMs < release.DueMs)
             return new ReplicaDeletionStep(release, ReplicaDeletionAction.None);
-        return Withdraw(release, now, $"only {proven} of {needed} copies elsewhere could be proven");
+        return Withdraw(release, now, $"other nodes proved only {proven} of the {needed} copies needed");
     }
 
     private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt release, DeletionSafetyFacts facts)

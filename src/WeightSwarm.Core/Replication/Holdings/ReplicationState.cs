@@ -12,8 +12,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks the model slices that this node stores or is fetching, and publishes records that announce both. Starts the
-/// downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
+/// Tracks the model slices that this node stores, and publishes them as holdings (one record per model). Runs the
+/// planner and passes its fetches to <see cref="ActiveFetchTracker"/>. Never blocks: the host performs the I/O and
+/// reports the results.
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
@@ -34,13 +35,13 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         public bool InPlace { get; set; }
 
         /// <summary>
-        /// Whether the node held part of the model before restarting and has yet to report what remains.
+        /// Whether the holding predates the restart, and the model has not been loaded from disk yet.
         /// </summary>
         public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
-        /// <summary>Id of the last published record that lists this node's slices of the model.</summary>
+        /// <summary>Record id of the last published holding.</summary>
         public Hash256 PublishedId { get; set; }
     }
 
@@ -63,7 +64,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
 
-    /// <summary>The slices that the space just freed by deleting other replicas is meant for; null if none.</summary>
+    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
 
     /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
@@ -74,7 +75,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
 
-    /// <summary>Bytes free for another slice: the most on any one volume, plus <see cref="SpareCacheBytes"/>.</summary>
+    /// <summary>
+    /// Bytes available for another slice: the largest free space on one volume and <see cref="SpareCacheBytes"/>, less
+    /// what running fetches have yet to reserve.
+    /// </summary>
     public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - _fetches.GetUnreservedBytes(Space));
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
@@ -86,7 +90,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetches.Slices;
 
-    /// <summary>Models that are stored, trashed, pinned, downloading or possibly left from before a restart.</summary>
+    /// <summary>
+    /// The models that this node must track: those that it stores, caches, fetches, has pinned or has in the trash, and
+    /// those in its records from before the restart.
+    /// </summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
         .Concat(_fetches.Models).Concat(Pinned).Concat(Cache.Stored.Keys);
@@ -106,7 +113,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         foreach (var model in models) Promote(model);
     }
 
-    /// <summary>Turns a model's cached slices (all, if null) into replicas, even those still downloading.</summary>
+    /// <summary>
+    /// Turns cached slices into advertised replicas, including those still downloading. Without
+    /// <paramref name="slices"/>, applies to the whole model.
+    /// </summary>
     public void Promote(Hash256 model, IEnumerable<int>? slices = null)
     {
         var stored = slices is null ? Cache.Unmark(model) : Cache.Unmark(model, slices);
@@ -129,7 +139,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Dirty = true;
     }
 
-    /// <summary>Returns a model's slices in donated folders. Only these may be deleted.</summary>
+    /// <summary>
+    /// Returns the slices that may be deleted: not the user's own files, nor those on unavailable volumes.
+    /// </summary>
     public SliceSet GetReleasable(Hash256 model) =>
         !_held.TryGetValue(model, out var held) || held.InPlace ? SliceSet.Empty
         : held.Away.IsEmpty ? held.Slices
@@ -206,7 +218,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
     }
 
-    /// <summary>Immediately publishes that this node no longer has a lost model slice.</summary>
+    /// <summary>Removes a damaged or missing slice from the holding, and publishes that immediately.</summary>
     public void OnSliceLost(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         Cache.OnUnavailable(model, SliceSet.Create([slice]));
@@ -240,15 +252,15 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now) =>
         _fetches.OnFailed(model, slice, timings, now);
 
-    /// <summary>Schedules the retraction of a fetch that was announced before the last restart.</summary>
+    /// <summary>Schedules the withdrawal of a fetch claim from before the last restart.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _fetches.AddStaleClaim(model, slice);
 
     /// <summary>Time (monotonic) of the next regular planner pass.</summary>
     public long PlanDueMs { get; private set; } = long.MinValue;
 
     /// <summary>
-    /// Returns the monotonic time at which this node must next publish its stored slices or its download progress.
-    /// During startup, ignores models whose slices are still being loaded from disk.
+    /// Returns the monotonic time at which a holding or fetch claim must next be published. During startup, ignores
+    /// models that are still being loaded from disk.
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, bool isRecovering, Instant now)
     {
@@ -283,8 +295,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Publishes changes to this node's fetch progress and its lists of stored model slices. Slices announced before
-    /// the last restart are not retracted until startup loading has finished.
+    /// Publishes the holdings and fetch claims that are due. A holding from before the restart is left as it is until
+    /// its model is loaded or startup has finished.
     /// </summary>
     public void Update(TimingProfile timings, bool isRecovering, Instant now)
     {
@@ -297,9 +309,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Records that this node had announced storing slices of a model before it restarted, so that the announcement is
-    /// updated even if none remain. <paramref name="awaySinceMs"/> is when slices became unavailable, and is kept for
-    /// those that still are.
+    /// Records that a model had a holding before the restart, so that it is replaced even if no slices are found.
+    /// <paramref name="awaySinceMs"/> is the old holding's time since which slices have been unavailable.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -310,24 +321,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Republishes this node's lists of stored slices on the next tick, to replace peers' versions.</summary>
+    /// <summary>Publishes all holdings again, superseding whatever peers have under this node's key.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>
-    /// When (monotonic) this node published the oldest of its current per-model lists of stored slices. Ignores lists
-    /// from before the last restart.
-    /// </summary>
+    /// <summary>Monotonic time of the oldest current holding that was published since the restart.</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> of this node's published lists of stored slices, so that their expiry can
-    /// be extended. Lists from before the restart are returned only during startup. After that they are republished
-    /// instead, since another node may have signed them with this node's key.
+    /// Returns up to <paramref name="max"/> of this node's holdings, for renewing their leases, and schedules the rest
+    /// to be published again. Holdings from before the restart are returned only during startup, because a clone with
+    /// this node's key may have signed them.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {

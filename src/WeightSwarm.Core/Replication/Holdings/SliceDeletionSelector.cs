@@ -8,10 +8,10 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>A model slice that this node has selected for deletion.</summary>
-/// <param name="Reason">The reason for the release.</param>
-/// <param name="DelayMs">Delay before the intent may be announced.</param>
-/// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
-/// <param name="BlockedReason">The reason why this slice may not be released now, or null if it may.</param>
+/// <param name="Reason">Why it is deleted.</param>
+/// <param name="DelayMs">Delay before the deletion may be announced.</param>
+/// <param name="DeadlineUnixMs">When it is deleted even without proof of other replicas; null for never.</param>
+/// <param name="BlockedReason">Why it may not be deleted now, or null if it may.</param>
 internal sealed record SliceDeletionCandidate(
     SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
 {
@@ -22,16 +22,15 @@ internal sealed record SliceDeletionCandidate(
     public int? CopiesToLeave { get; init; }
 
     /// <summary>
-    /// Whether the slice is deleted for a local reason: the owner or the disk needs the space. False if it is deleted
-    /// as a surplus replica or to make space for another model.
+    /// Whether the deletion serves this machine: a drain, a smaller donation, or a full or failing disk.
     /// </summary>
     public bool IsOwnerRequested => Reason is not (SliceDeletionReason.Trim or SliceDeletionReason.MakeRoom);
 }
 
 /// <summary>
 /// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
-/// first. Slices that have been surplus on this node for a week are also selected, unless the model has changed or
-/// disappeared at the URL that it came from.
+/// first. A replica that has been surplus for a week is also selected, unless its download origin has changed or
+/// disappeared.
 /// </summary>
 internal sealed class SliceDeletionSelector(
     NodeId self, ReplicationState replication, SpaceRebalancer room, SplitMix64 random)
@@ -46,10 +45,8 @@ internal sealed class SliceDeletionSelector(
     /// </summary>
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || room.IsActive;
 
-    /// <summary>Selects the local model slices to delete to make space for a model that has fewer replicas.</summary>
     public SpaceRebalancer Room => room;
 
-    /// <summary>All model slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
 
     public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
@@ -162,8 +159,8 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>
-    /// Whether this node's replicas of a model might be surplus. A quick pre-check: enough other nodes store some of
-    /// the model, it is not pinned, and it is unchanged at the URL that it came from.
+    /// A cheap pre-check for surplus replicas. A pinned model has none, nor does one whose download origin has changed,
+    /// because it may be impossible to download again.
     /// </summary>
     private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
@@ -173,6 +170,6 @@ internal sealed class SliceDeletionSelector(
     {
         var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
         return now.UnixMs - model.ChangedMs < settle
-            ? $"its catalogue entry changed less than {DurationFormatter.FormatCompact(settle)} ago" : null;
+            ? $"the model's catalogue entry changed less than {DurationFormatter.FormatCompact(settle)} ago" : null;
     }
 }

@@ -5,22 +5,17 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A local replica of a model slice that could be deleted to free space for another model.</summary>
-/// <param name="Model">The slice's model.</param>
-/// <param name="Slice">The slice's index.</param>
-/// <param name="Bytes">The slice's size.</param>
-/// <param name="Others">The independent replicas on other nodes that are not being released.</param>
-/// <param name="Floor">The minimum number of replicas that must remain after the deletion.</param>
+/// <summary>
+/// A local replica that could be deleted to free space for another model. <c>Others</c> counts the independent replicas
+/// that other nodes intend to keep, and <c>Floor</c> is the minimum that must remain.
+/// </summary>
 internal sealed record ReleasableSlice(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
 
 /// <summary>The slices of one model to fetch, and the local replicas to delete to free space for them.</summary>
 internal sealed record SliceSwapPlan(
     ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<ReleasableSlice> Releases)
 {
-    /// <summary>
-    /// Maximum number of slices that one plan may fetch. The same limit applies to the replicas that it deletes to make
-    /// space for them.
-    /// </summary>
+    /// <summary>Maximum number of slices that one swap may fetch, and also that it may delete.</summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
 
     /// <summary>
@@ -32,9 +27,8 @@ internal sealed record SliceSwapPlan(
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
-    /// Lists the local slices that could be deleted because other nodes have at least <see cref="GetFloor"/> replicas.
-    /// Those with the most replicas come first. Ties are ordered by the model's local size, smallest first, then by
-    /// descending slice number, so that few complete models are broken up.
+    /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, most replicated first. To
+    /// break up few complete models, ties go to the model of which this node stores least, starting from its end.
     /// </summary>
     public static List<ReleasableSlice> ListSpare(
         SwarmView view, ReplicationState replication, DeletionSafetyFactsReader reader)

@@ -29,7 +29,7 @@ internal sealed class SpaceRebalancer(
         public SliceSwapPlan Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
         public Instant Started { get; } = started;
-        /// <summary>Replica count of the slices to fetch, including those that other nodes are about to add.</summary>
+        /// <summary>Number of replicas that each slice to fetch has, or is about to get on other nodes.</summary>
         public int Copies { get; set; } = copies;
         /// <summary>
         /// The nonces of the pending challenges that ask peers to prove they store the slices that this node wants to
@@ -39,7 +39,7 @@ internal sealed class SpaceRebalancer(
         public bool HasReleased { get; set; }
     }
 
-    /// <summary>Whether a swap of local replicas for under-replicated slices is running or about to start.</summary>
+    /// <summary>Whether a swap is running or about to start.</summary>
     public bool IsActive => _round is not null || _startMs is not null;
 
     /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
@@ -54,12 +54,9 @@ internal sealed class SpaceRebalancer(
             ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
 
     /// <summary>
-    /// Starts, re-evaluates or ends an attempt to replace well-replicated local slices with under-replicated ones. Call
-    /// it after every run of the replication planner.
+    /// Starts, re-evaluates or ends a swap. Call it after every planner pass. <paramref name="isAllowed"/> is false
+    /// while deletions are blocked or the owner is reclaiming space.
     /// </summary>
-    /// <param name="view">The view of that pass.</param>
-    /// <param name="isAllowed">Whether this node may release slices, and its owner wants no space back.</param>
-    /// <param name="now">The time of that pass.</param>
     public void Update(SwarmView view, bool isAllowed, Instant now)
     {
         var shortages = isAllowed ? replication.Plan.Shortages : [];
@@ -160,9 +157,9 @@ internal sealed class SpaceRebalancer(
     }
 
     /// <summary>
-    /// Predicts a model's replica count: <paramref name="copies"/> plus one for each node that started freeing space
-    /// for it before this node did. Returns null if that already meets the model's target. Without this check, all
-    /// nodes would free space at once, and other models could end up with fewer replicas than this one.
+    /// Adds to <paramref name="copies"/> the replicas that are coming from nodes that started freeing space for the
+    /// model before this node did. Returns null if the sum meets the target. Otherwise all nodes would free space at
+    /// once, and other models could end up with fewer replicas than this one.
     /// </summary>
     private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {

@@ -6,16 +6,16 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
 /// <summary>
-/// A task for one model's download URL. If <c>IsCheck</c>, checks that the URL still works; otherwise republishes the
-/// last result before it expires. <c>Own</c> is this node's last published result, or null.
+/// A task for one model's download origin. If <c>IsCheck</c>, the origin must be checked; otherwise <c>Own</c> must be
+/// gossiped again before it expires. <c>Own</c> is this node's last published result, or null.
 /// </summary>
 public sealed record UpstreamCheckTask(
     ModelReplicationSnapshot Model, UpstreamLocation Place, UpstreamCheckResult? Own, bool IsCheck);
 
 /// <summary>
-/// Schedules this node's checks that its models' download URLs still work. The nodes that store a model are ordered by
-/// a hash. Each checks the URL unless three nodes before it already publish results, so it takes over from one that is
-/// offline or cannot check. The time of the last check is in the published result, so it survives a restart.
+/// Schedules this node's checks that its models' download origins still work. A model's holders are ranked by a hash,
+/// and the first three that publish results are its checkers. If one of them stops publishing, the next holder takes
+/// over. The time of the last check is in the published result, so it survives a restart.
 /// </summary>
 public sealed class UpstreamCheckScheduler
 {
@@ -25,15 +25,14 @@ public sealed class UpstreamCheckScheduler
     private sealed class ModelCheckSchedule(Hash256 score)
     {
         /// <summary>
-        /// The hash that decides whether this node is among those that check the model's download URL; lowest wins. See
-        /// <see cref="UpstreamStatusVerdict"/>.
+        /// This node's rank among the checkers; lowest wins. See <see cref="UpstreamStatusVerdict"/>.
         /// </summary>
         public Hash256 Score => score;
-        /// <summary>Whether the model has a download URL, cached for this catalogue entry and policy.</summary>
+        /// <summary>Whether the model has a download origin, with the inputs for which that was computed.</summary>
         public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
-        /// <summary>The earliest time (monotonic) of the next check; null for no limit.</summary>
+        /// <summary>Earliest monotonic time at which to check the origin again; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
-        /// <summary>Monotonic time when the URL check's result was last published; null if not since startup.</summary>
+        /// <summary>Monotonic time at which this node last gossiped its result; null if not since startup.</summary>
         public long? ReportedMs { get; set; }
     }
 
@@ -90,7 +89,10 @@ public sealed class UpstreamCheckScheduler
         foreach (var id in _watches.Keys.Except(held).ToList()) _watches.Remove(id);
     }
 
-    /// <summary>Returns a model's URL check schedule, or resets it and returns null if no check is needed.</summary>
+    /// <summary>
+    /// Returns the schedule for checking a model's origin. If the model has no origin, or enough other nodes check it,
+    /// clears the schedule's times and returns null.
+    /// </summary>
     private ModelCheckSchedule? FindWatch(SwarmView view, ModelReplicationSnapshot model)
     {
         var (entry, watchers) = (model.Entry, model.Origin.Watchers);

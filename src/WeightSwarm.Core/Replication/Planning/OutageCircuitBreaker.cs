@@ -5,21 +5,19 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Circuit breaker that holds back repairs during a mass outage. <para> If a third of the network disappears within an
-/// hour, the cause is probably a broken link or a bad release, and re-replicating everything would overload the
-/// remaining nodes for no benefit. The number of recently seen nodes is therefore compared with its moving average over
-/// three days. Below 85 %, only the slices closest to being lost (urgency U0 and U1) are repaired. The same applies if
-/// this node reaches fewer than half of the nodes it monitors, since it is then the one that is cut off. The average
-/// adapts, so a permanent loss is eventually repaired. Ceph has the same rule (mon_osd_min_in_ratio). </para> <para> A
-/// seven-day window is too long. When 30 % of 2,000 simulated nodes failed permanently, it held repairs back for six
-/// days beyond the day in which they still count as seen, and full repair took 8.2 days. A three-day window holds them
-/// back for 2.7 days, less than the grace period, and full repair takes 4.3. A 48-hour outage of 40 % costs the same
-/// with both. </para> <para> One failure among five nodes is 20 % but no mass outage, so at least
-/// <see cref="MinMissingNodes"/> nodes must be missing from the average, or that many monitored nodes unreachable. A
-/// five-node test network that loses two is repaired immediately. One that loses three has at most two replicas of
-/// anything, and such urgent repairs are never held back. </para> <para> The average is a += (x - a) * dt / (window +
-/// dt), the implicit form of the exponentially weighted mean, which is stable for every dt. It has 32 fractional bits.
-/// </para>
+/// Circuit breaker that holds back repairs during a mass outage. While it is open, only the slices closest to being
+/// lost (urgency U0 and U1) are repaired. <para>If a third of the network disappears within an hour, the cause is
+/// probably a broken link or a bad release, and re-replicating everything would overload the remaining nodes for no
+/// benefit. The breaker opens when the number of recently seen nodes falls below 85 % of its three-day moving average.
+/// It also opens when this node reaches fewer than half of the nodes it monitors, since it is then the one that is cut
+/// off. The average adapts, so a permanent loss is eventually repaired. Ceph has the same rule
+/// (mon_osd_min_in_ratio).</para> <para>When 30 % of 2,000 simulated nodes failed permanently, a three-day average kept
+/// the breaker open for 2.7 days, less than the grace period, and full repair took 4.3 days. A seven-day average kept
+/// it open for six days, and repair took 8.2. A 48-hour outage of 40 % costs the same with both.</para> <para>One
+/// failure among five nodes is 20 % but no mass outage, so at least <see cref="MinMissingNodes"/> nodes must be
+/// missing. Five nodes that lose three have at most two replicas of anything, and such urgent repairs are never held
+/// back.</para> <para>The average is a += (x - a) * dt / (window + dt), the implicit form of the exponentially weighted
+/// mean, which is stable for every dt. It has 32 fractional bits.</para>
 /// </summary>
 internal sealed class OutageCircuitBreaker(TimingProfile timings)
 {
@@ -44,8 +42,8 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
 
     /// <summary>
     /// Updates the breaker and returns whether it is open. Call it about once per planner pass. <paramref name="seen"/>
-    /// comes from <see cref="CountRecentlySeen"/> and includes this node. Of the nodes that it monitors (monitoring is
-    /// mutual), <paramref name="reached"/> are currently reachable.
+    /// comes from <see cref="CountRecentlySeen"/>. This node probes <paramref name="monitored"/> peers, of which
+    /// <paramref name="reached"/> respond.
     /// </summary>
     public bool Observe(int seen, int reached, int monitored, Instant now)
     {

@@ -130,7 +130,7 @@ internal sealed class PlannerPass
             _nodes, tally, count, claim, _own, isCommitted || _consolidator.IsFetching(model.ModelId, slice));
         if (why is null && !held && !isCommitted && _own.TrustsView && FetchCancellationRule.MayCancel(claim)
             && _candidates.HasLostRace(tally, count, bytes))
-            why = "other nodes started on this model at the same time";
+            why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,

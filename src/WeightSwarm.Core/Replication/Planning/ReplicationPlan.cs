@@ -3,9 +3,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>The decisions of one planner pass, most urgent first. A plan can be printed or carried out.</summary>
-/// <param name="ViewVersion">Version of the view from which the plan was made.</param>
-/// <param name="Epoch">The epoch of the scores.</param>
-/// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
+/// <param name="ViewVersion">The <c>SwarmView.Version</c> from which the plan was made.</param>
+/// <param name="Epoch">The epoch whose salt went into the steps' rendezvous scores.</param>
+/// <param name="Steps">One step for every slice that lacks replicas, or that this node stores or fetches.</param>
 public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
 {
     /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
@@ -18,8 +18,8 @@ public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArr
     public long? ConsolidationDueMs { get; init; }
 
     /// <summary>
-    /// Under-replicated slices for which no node has space. Empty unless the network rules let nodes delete other
-    /// replicas to make space for them.
+    /// Under-replicated slices for which no node has free space. Filled only if the network rules allow swaps (see
+    /// <see cref="Holdings.SpaceRebalancer"/>).
     /// </summary>
     internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
 

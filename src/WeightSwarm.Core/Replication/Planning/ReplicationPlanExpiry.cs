@@ -35,10 +35,9 @@ internal static class ReplicationPlanExpiry
     }
 
     /// <summary>
-    /// Returns the monotonic time of the next planner run, normally a minute away. The run is earlier if an urgent
-    /// fetch becomes due (after two seconds, for the first node in line to copy a last replica), or if an offline node
-    /// stops counting as recently seen. To limit the number of runs, they are at least half of <c>U0.StepMs</c> apart.
-    /// That value is the delay between successive nodes' turns at the most urgent fetches.
+    /// Returns the monotonic time of the next planner pass, normally a minute away. It is earlier if an urgent fetch
+    /// becomes due, or an offline node stops counting as recently seen. To limit their number, passes are at least half
+    /// of <c>U0.StepMs</c> apart, the shortest delay between two nodes' turns to fetch.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Consecutive parts (slices) of one model, <c>First</c> to <c>Last</c> inclusive, for which the planner chose the same
-/// action, urgency and reason. <c>Bytes</c> is their total size on disk, and <c>DueInMs</c> their shortest wait.
+/// Consecutive slices of one model, <c>First</c> to <c>Last</c> inclusive, with the same planned action, urgency and
+/// reason. <c>Bytes</c> is their total size on disk. <c>DueInMs</c> is the time until the first would be fetched.
 /// </summary>
 public sealed record PlannedSliceRange(
     ReplicationPlanAction Action, Hash256 Model, int First, int Last, RepairUrgency Urgency, long Bytes, long DueInMs,

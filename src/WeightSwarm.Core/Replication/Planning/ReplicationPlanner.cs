@@ -11,9 +11,9 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// slice's replicas once (<see cref="SliceReplicaCounter"/>). For each slice that has too few, it finds this node's
 /// place in the queue of nodes that could fetch it (<see cref="PlacementOrder"/>), and returns an action and a
 /// reason.</para>
-/// <para>Only two things are kept between passes: when each shortage was first seen, which is when this node's wait
-/// starts, and the budget for completing partial copies. The same view, local input, time and state produce the same
-/// plan.</para>
+/// <para>Only two things are kept between passes: how long this node has waited for its turn at each slice
+/// (<see cref="SliceFetchWaitState"/>), and the rate limit of <see cref="PartialCopyCompleter"/>. The same view, local
+/// input, time and state produce the same plan.</para>
 /// <para>When the plan says to fetch a slice (<c>Take</c>), the caller announces the fetch to other nodes and lists the
 /// slice in <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe.</para>
 /// </summary>

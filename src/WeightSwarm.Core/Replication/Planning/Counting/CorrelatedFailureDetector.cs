@@ -15,7 +15,7 @@ internal static class CorrelatedFailureDetector
     /// <summary>Minimum nodes in a correlated failure; high enough that one household does not trigger it.</summary>
     public const int MinNodes = 5;
 
-    /// <summary>A correlated failure affects at least one in this many of the nodes that were present.</summary>
+    /// <summary>A correlated failure takes down at least 1/8 of the nodes that were online.</summary>
     public const int MinShareDivisor = 8;
 
     /// <summary>Flags the offline nodes whose outage is part of a correlated failure.</summary>

@@ -23,11 +23,11 @@ public enum ModelLossRisk
 /// <summary>The replication health of one model, determined by its least healthy model slice.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">Target number of replicas per slice.</param>
-/// <param name="Counted">Minimum number of durable replicas over all slices.</param>
-/// <param name="Fetching">Minimum number of valid claims over all slices.</param>
-/// <param name="Online">Minimum number of online replicas over all slices.</param>
-/// <param name="WorstSlice">The first slice with the fewest durable replicas.</param>
-/// <param name="SlicesBelowTarget">Number of slices with fewer durable replicas than the target.</param>
+/// <param name="Counted">The fewest replicas that count towards the target, over all slices.</param>
+/// <param name="Fetching">The fewest replicas in progress, over all slices.</param>
+/// <param name="Online">The fewest online replicas, over all slices.</param>
+/// <param name="WorstSlice">The first slice that has only <c>Counted</c> replicas.</param>
+/// <param name="SlicesBelowTarget">Number of slices with fewer replicas than the target.</param>
 /// <param name="Risk">The risk level.</param>
 public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
@@ -95,9 +95,8 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     }
 
     /// <summary>
-    /// Counts the nodes that hold a complete copy of the model that counts towards its replica target. Only one replica
-    /// counts per failure domain, so nodes with partial copies are excluded first, or they could displace a complete
-    /// one.
+    /// Counts the complete copies of a model, at most one per failure domain. Partial copies are left out first, so
+    /// that none takes the failure domain of a complete one.
     /// </summary>
     private static int CountWhole(SliceReplicaCounter counter, ModelReplicationSnapshot model)
     {

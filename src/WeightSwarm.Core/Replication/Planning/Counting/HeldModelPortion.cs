@@ -3,12 +3,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>How much of one model a node holds, and whether it is fetching more.</summary>
+/// <summary>How much of one model a node stores, and whether it is fetching more.</summary>
 /// <param name="Slices">Number of verified slices.</param>
 /// <param name="Bytes">Size of the verified slices.</param>
-/// <param name="ClaimedPercent">Total progress of the unfinished claims; 100 is one slice.</param>
-/// <param name="IdleMs">Time since any claim on the model last made progress, including claims that are now fulfilled.
-/// <see cref="long.MaxValue"/> if there is no such claim, or the node's claims are not believed.</param>
+/// <param name="ClaimedPercent">Total progress of its unfinished fetches; 100 is one slice.</param>
+/// <param name="IdleMs">Time since any of its fetches, finished or not, last made progress. <see cref="long.MaxValue"/>
+/// if it has no fetch claims, or has a record of false ones.</param>
 internal readonly record struct HeldModelPortion(int Slices, long Bytes, int ClaimedPercent, long IdleMs)
 {
     private static readonly HeldModelPortion _none = new(0, 0, 0, long.MaxValue);

@@ -9,18 +9,18 @@ internal enum ReplicaCountingDecision
     : byte
 { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
-/// <summary>Whether an announced fetch counts as a replica in progress, and if not, why.</summary>
+/// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
 internal enum ClaimCountingDecision : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
 
 /// <summary>The replica counts of one model slice.</summary>
-/// <param name="Counts">The counts that the need depends on.</param>
+/// <param name="Counts">The existing replicas and those in progress.</param>
 /// <param name="Need">Number of additional replicas needed.</param>
-/// <param name="NeedBeforeClaims">The need if claims are ignored.</param>
-/// <param name="Urgency">The urgency of the need.</param>
-/// <param name="UrgencyBeforeClaims">The urgency if claims are ignored.</param>
+/// <param name="NeedBeforeClaims"><c>Need</c> if fetches in progress are ignored.</param>
+/// <param name="Urgency">How urgently the additional replicas are needed.</param>
+/// <param name="UrgencyBeforeClaims"><c>Urgency</c> if fetches in progress are ignored.</param>
 /// <param name="Holders">Number of nodes that advertise the slice, however long ago they were seen.</param>
 /// <param name="Sources">Number of present nodes that can supply the slice, from a replica or from their trash.</param>
 /// <param name="ShortestAbsenceMs">Time since the most recently seen holder was seen.</param>
@@ -33,10 +33,10 @@ internal readonly record struct SliceReplicaTally(
 }
 
 /// <summary>
-/// Counts the replicas of each slice of one model, without allocating per slice. The nodes that store the model are
-/// sorted by preference once, and each count iterates over them and the announced fetches. Counting also records which
-/// replicas count towards the target, and flags the nodes in the <see cref="PlannerNodeTable"/> that cannot take a new
-/// one.
+/// Counts the replicas of one model, a slice at a time, without allocating per slice. The slice last passed to
+/// <see cref="Count"/> is the <i>current slice</i>, which the other members describe. <para>Only one replica counts per
+/// failure domain, so trusted and recently seen holders are considered first. Counting also marks, in the
+/// <see cref="PlannerNodeTable"/>, the nodes and failure domains that already have the slice or are fetching it.</para>
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
@@ -73,29 +73,26 @@ internal sealed class ModelReplicaCounter
 
     public ModelReplicationSnapshot Model { get; }
 
-    /// <summary>
-    /// How many more replicas on new or distrusted nodes may count towards the current slice's replica target.
-    /// </summary>
+    /// <summary>How many more replicas on untrusted nodes may count towards the target.</summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>
-    /// Maximum number of replicas on new or distrusted nodes that count towards the current slice's replica target.
-    /// Includes replicas that are still being fetched.
-    /// </summary>
+    /// <summary>How many replicas on untrusted nodes may count in all, including those in progress.</summary>
     public int ProbationMax => _probation.GetMax();
 
-    /// <summary>Whether each replica of the current model slice counts, in the order of the model's nodes.</summary>
+    /// <summary>For each of the model's holders, whether its replica counts towards the target.</summary>
     public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
 
-    /// <summary>The node table index of each node that stores the model, or -1.</summary>
+    /// <summary>For each of the model's holders, its index in the node table; -1 if it has no node record.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>The valid fetch announcements for the current model slice, best first, with node indexes.</summary>
+    /// <summary>
+    /// The fetch claims that count as replicas in progress, in order of precedence, with node indexes.
+    /// </summary>
     public IReadOnlyList<(SliceFetchAnnouncement Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
-    /// Counts the replicas of one model slice and makes it the current slice. The planner leaves out this node's own
-    /// fetch to see whether that fetch is still needed.
+    /// Counts the replicas of a slice. The planner clears <paramref name="withOwnClaim"/> to find out whether the slice
+    /// would have enough replicas without the one that this node is fetching.
     /// </summary>
     public SliceReplicaTally Count(int slice, bool withOwnClaim)
     {
@@ -111,7 +108,7 @@ internal sealed class ModelReplicaCounter
             ReplicaDeficitCalculator.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>Returns the index of the first fetch announcement for this model slice or a later one.</summary>
+    /// <summary>Returns the index of the model's first fetch claim for this slice or a later one.</summary>
     public int FindFirstClaim(int slice)
     {
         var low = 0;
@@ -126,8 +123,7 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>
-    /// Decides whether a node's announced fetch of a slice counts as a replica in progress. Does not check for failure
-    /// domain conflicts.
+    /// Decides whether a fetch claim is credible. Does not check whether its failure domain already has a replica.
     /// </summary>
     public ClaimCountingDecision EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
         node < 0 ? ClaimCountingDecision.NoRecord
@@ -219,7 +215,7 @@ internal sealed class ModelReplicaCounter
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>Whether the owner wants this replica's space back. It counts, but needs a replacement.</summary>
+    /// <summary>Whether the holder is giving up the replica. It still counts, but a replacement is needed.</summary>
     private bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
@@ -297,8 +293,8 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>
-    /// Returns true if an announced fetch must not count as a replica: its failure domain already has one, or new and
-    /// distrusted nodes already have their maximum. Otherwise marks the node and its failure domains as taken.
+    /// Returns true if a fetch claim does not count, because its failure domain is taken or the limit on untrusted
+    /// nodes is reached. Otherwise marks the node and its failure domains as taken, which affects later claims.
     /// </summary>
     private bool DoesNotFit((SliceFetchAnnouncement Claim, int Node) claim)
     {

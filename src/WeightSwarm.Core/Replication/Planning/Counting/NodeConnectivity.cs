@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 [Flags]
 public enum ConnectionPaths
 {
-    /// <summary>No connection is possible, as for an empty set of nodes.</summary>
+    /// <summary>No known way to connect.</summary>
     None = 0,
     /// <summary>The node can open outbound connections. Set for every known node.</summary>
     Outgoing = 1,
@@ -25,9 +25,9 @@ public enum ConnectionPaths
 }
 
 /// <summary>
-/// Decides whether two nodes can connect while both are online: if either is dialable, both have a dialable IPv6
-/// address, they have a stream, or both use relays and a relay is online. Only this node's own streams are known. The
-/// result is used for reports, never for planning. Valid for one view.
+/// Decides whether two online nodes can connect. They can if either is dialable, both have a dialable IPv6 address,
+/// both use relays and a relay is online, or they are already connected (known only for this node's own connections).
+/// The result is used for reports, never for planning. Create a new instance when the view changes.
 /// </summary>
 public sealed class NodeConnectivity
 {

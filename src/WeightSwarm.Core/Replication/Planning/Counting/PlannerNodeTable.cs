@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>Classifies a node by how long it has been unreachable. Replicas with lower values are preferred.</summary>
+/// <summary>How long a node has been unreachable, in ascending order.</summary>
 internal enum NodeOnlineStatus : byte
 {
     /// <summary>Currently reachable.</summary>
@@ -28,13 +28,16 @@ internal enum NodeOnlineStatus : byte
     Lost,
 }
 
-/// <summary>A flag that keeps a node, or its failure domains, from being chosen for a model slice.</summary>
+/// <summary>
+/// Why a node is not chosen for a slice: it has or is fetching the slice, its fetch timed out, or it occupies its
+/// failure domains.
+/// </summary>
 internal enum NodeExclusionKind { Holding, Idle, Occupied }
 
 /// <summary>
-/// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Values that are the same for
-/// every model slice are precomputed. Per-slice flags (which nodes and failure domains have a replica) are cleared by
-/// incrementing a generation number. Valid for one planner pass. Not thread-safe.
+/// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Also holds marks for the
+/// <i>current slice</i>, the one that <see cref="ModelReplicaCounter"/> counted last: which nodes and failure domains
+/// have a replica. Marks are cleared by incrementing a generation number. Valid for one planner pass. Not thread-safe.
 /// </summary>
 internal sealed class PlannerNodeTable
 {
@@ -104,12 +107,15 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public bool[] OnProbation { get; }
 
-    /// <summary>For each node, whether it went offline in a mass outage and still counts as recently seen.</summary>
+    /// <summary>
+    /// For each node, whether it went offline in a correlated failure and its status is
+    /// <see cref="NodeOnlineStatus.Recent"/>.
+    /// </summary>
     public bool[] InCorrelatedFailure { get; }
 
     public bool IsSharded { get; private set; }
 
-    /// <summary>Returns the catalogue shard (bucket) of a model, or none if the catalogue is not sharded.</summary>
+    /// <summary>Returns a model's catalogue shard, or <see cref="CatalogueShard.None"/> without sharding.</summary>
     public int GetBucket(Entry model) =>
         IsSharded ? CatalogueShard.Compute(model.ModelId, View.BucketBits) : CatalogueShard.None;
 
@@ -129,7 +135,7 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public LocationReplicaCounts? Locations { get; }
 
-    /// <summary>Clears the flags of the previous model slice and sets the next one's target replica count.</summary>
+    /// <summary>Clears all marks, to start counting a slice with the given replica target.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
@@ -137,10 +143,7 @@ internal sealed class PlannerNodeTable
         Locations?.StartSlice(target);
     }
 
-    /// <summary>
-    /// The flags that exclude nodes from receiving the current model slice. Two slices with equal flags can be placed
-    /// on the same nodes.
-    /// </summary>
+    /// <summary>The marks set for the current slice. Slices with equal marks can be placed on the same nodes.</summary>
     public ReadOnlySpan<(int Node, NodeExclusionKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
 
     public void MarkHolding(int node)
@@ -149,7 +152,7 @@ internal sealed class PlannerNodeTable
         _marks.Add((node, NodeExclusionKind.Holding));
     }
 
-    /// <summary>Whether the node stores the current model slice or has validly announced fetching it.</summary>
+    /// <summary>Whether the node stores the current slice, or has a fetch claim for it that counts.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node)
@@ -158,10 +161,10 @@ internal sealed class PlannerNodeTable
         _marks.Add((node, NodeExclusionKind.Idle));
     }
 
-    /// <summary>Whether the node announced a fetch of the current model slice, but then timed out.</summary>
+    /// <summary>Whether the node's fetch claim for the current slice timed out or was disproved.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
-    /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
+    /// <summary>Marks the node's failure domains as having a replica that counts towards the target.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
 
     /// <summary>
@@ -184,7 +187,10 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
-    /// <summary>Reserves the node's failure domains for a possible replica. Returns false if any is taken.</summary>
+    /// <summary>
+    /// Reserves the node's failure domains while counting how many nodes could take the slice. Returns false if one of
+    /// them is already occupied or reserved.
+    /// </summary>
     public bool TryReserve(int node)
     {
         if (FindOccupiedConflict(node, out _) >= 0) return false;

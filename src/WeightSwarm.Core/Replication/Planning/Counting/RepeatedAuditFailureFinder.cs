@@ -4,19 +4,17 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Finds the nodes that failed this node's audits for at least two model slices. Their other data may be bad too, so
-/// only a limited number of their replicas and announced fetches count, as for new, untrusted nodes
-/// (<see cref="ModelReplicaCounter"/>). The limit is lifted when fewer than two failures remain. A failure ends when it
-/// is cleared, or long after the node stops advertising the slice. <para> Counting each replica as half would be
-/// fairer, but the planner works with whole replicas, and the limit has a similar effect. If such a node has a slice's
-/// only replica, it still counts, so one bad disk does not trigger mass repairs. With a target of 3 to 5 replicas, only
-/// one of two such replicas counts if other nodes could take over. </para>
+/// Finds the nodes that have two or more replicas marked as failed by this node's audits. Their other data may be bad
+/// too, so they are treated like new nodes (<see cref="UntrustedNodeReplicaLimit"/>). A replica stays marked until it
+/// passes again, or until long after its node stops advertising it. <para>That limit approximates counting each of
+/// their replicas as half, which the planner's integer counts cannot express. A slice's only replica still counts, so
+/// one bad disk does not trigger mass repairs. With a target of 3 to 5, only one such replica counts if other nodes
+/// could take over.</para>
 /// </summary>
 internal static class RepeatedAuditFailureFinder
 {
     private const int FailedSlices = 2;
 
-    /// <summary>Returns the nodes that failed audits for two or more model slices. Input is in node order.</summary>
     public static ImmutableSortedSet<NodeId> Find(ImmutableSortedDictionary<ReplicaKey, long> failed)
     {
         if (failed.Count < FailedSlices) return [];

@@ -32,7 +32,7 @@ internal sealed class ReplicaCountExplainer(
         {
             ReplicaCountingDecision.Counted =>
                 "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
-            ReplicaCountingDecision.NoRecord => "not counted: not seen recently",
+            ReplicaCountingDecision.NoRecord => "not counted: the node has not been seen recently",
             ReplicaCountingDecision.Lost =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
             ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
@@ -59,7 +59,7 @@ internal sealed class ReplicaCountExplainer(
     {
         var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
         var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
-        return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is needed"
+        return nodes.Nodes[node].Draining ? seen + "; the node is draining, so one more copy is needed"
             : releasing ? seen + "; its owner wants the space back, so one more copy is needed"
             : nodes.InCorrelatedFailure[node] ? seen + "; went offline together with many other nodes"
             : seen;
@@ -120,7 +120,7 @@ internal sealed class ReplicaCountExplainer(
         switch (status)
         {
             case ClaimCountingDecision.Counted: return $"in progress: {fetched}";
-            case ClaimCountingDecision.NoRecord: return "download ignored: not seen recently";
+            case ClaimCountingDecision.NoRecord: return "download ignored: the node has not been seen recently";
             case ClaimCountingDecision.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
             case ClaimCountingDecision.Stalled:
                 var limit = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
@@ -130,7 +130,7 @@ internal sealed class ReplicaCountExplainer(
                 var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
                 return $"download ignored: {fetched}, not finished within {maxDuration}";
             case ClaimCountingDecision.Disproved:
-                return $"download ignored: {fetched}, but the node failed to prove it";
+                return $"download ignored: {fetched}, but the node could not prove that progress";
             case ClaimCountingDecision.Broken:
                 return "download ignored: the node announced earlier downloads and did not finish them";
             case ClaimCountingDecision.Probation: return "download ignored: " + DescribeProbation(node);

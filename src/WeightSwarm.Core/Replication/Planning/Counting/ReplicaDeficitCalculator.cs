@@ -2,29 +2,31 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>The replica counts of one model slice that determine how many more replicas it needs.</summary>
+/// <summary>
+/// The replica counts of one model slice. The letters are those of <see cref="ReplicaDeficitCalculator"/>.
+/// </summary>
 /// <param name="Target">Target number of replicas (N).</param>
-/// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
-/// <param name="Recent">Counted replicas seen within the recent window (R).</param>
-/// <param name="Online">Counted replicas seen within the online window (O).</param>
-/// <param name="Claims">Valid claims (P).</param>
-/// <param name="StayingDurable">Durable replicas whose holder is not draining.</param>
-/// <param name="StayingRecent">Recent replicas whose holder is not draining.</param>
+/// <param name="Durable">Replicas that count towards the target: online, or offline within the grace period
+/// (D).</param>
+/// <param name="Recent">Durable replicas seen within <see cref="TimingProfile.RecentMs"/> (R).</param>
+/// <param name="Online">Durable replicas seen within <see cref="TimingProfile.OnlineMs"/> (O).</param>
+/// <param name="Claims">Replicas being fetched (P).</param>
+/// <param name="StayingDurable">Durable replicas that their node is not giving up.</param>
+/// <param name="StayingRecent">Recent replicas that their node is not giving up.</param>
 internal readonly record struct ReplicaCounts(
     int Target, int Durable, int Recent, int Online, int Claims, int StayingDurable, int StayingRecent)
 {
-    /// <summary>Number of recently seen replicas that are offline because of a correlated failure.</summary>
+    /// <summary>How many of the <see cref="Recent"/> replicas have gone offline in a correlated failure.</summary>
     public int Correlated { get; init; }
 
-    /// <summary>Number of recently seen replicas that are not affected by a correlated failure.</summary>
     public int Reliable => Recent - Correlated;
 }
 
 /// <summary>
 /// Computes how many additional replicas a model slice needs, and how urgently. <para> An offline node is usually only
 /// switched off, so its replica counts for days. The fewer replicas remain, the riskier it is to wait, so a repair
-/// starts earlier if fewer than about half were seen in the last day or hardly any are reachable. This combines the low
-/// traffic of a long grace period with the low loss rate of a short one. Below, N is the target number of replicas and
+/// starts earlier if at most half were seen in the last day, or the last two are not both online. This has the low
+/// traffic of a long grace period and the low loss rate of a short one. Below, N is the target number of replicas and
 /// P the number being fetched. D, R and O count the replicas within the grace period, seen in the last day and online:
 /// </para> <code>need = max(0, N - D - P, ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code>
 /// <para>There are three refinements:</para> <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)",
@@ -52,8 +54,8 @@ internal static class ReplicaDeficitCalculator
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Downloads in progress
-    /// are not counted. That would be circular, because the urgency determines when they time out.
+    /// Returns the repair urgency, U0 (highest) to U2, of a slice with this many recently seen replicas. Fetches in
+    /// progress are left out, because the urgency sets the timeout that decides whether a fetch counts.
     /// </summary>
     public static RepairUrgency GetClass(int target, int recent) =>
         recent <= 1 ? RepairUrgency.U0
@@ -61,9 +63,8 @@ internal static class ReplicaDeficitCalculator
         : RepairUrgency.U2;
 
     /// <summary>
-    /// Returns a model slice's repair urgency, or none if no replica is needed. If there are enough replicas but some
-    /// share a failure domain, the urgency is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in
-    /// any failure domain that are not being removed or offline beyond the grace period.
+    /// Returns a slice's repair urgency, or none if no replica is needed. <paramref name="physical"/> is the number of
+    /// staying replicas if failure domains are ignored. If that meets the target, U2 is lowered to U3.
     /// </summary>
     public static RepairUrgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {

@@ -10,14 +10,14 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 public sealed record ReplicaCountingExplanation(NodeId Node, bool Counted, bool Online, string Reason);
 
 /// <summary>The result of counting the replicas of one model slice.</summary>
-/// <param name="Target">Target number of replicas (N).</param>
-/// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
-/// <param name="Recent">Counted replicas seen within the recent window (R).</param>
-/// <param name="Online">Counted replicas seen within the online window (O).</param>
-/// <param name="Claims">Valid, progressing claims (P).</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="Durable">Replicas that count towards the target: online, or offline within the grace period.</param>
+/// <param name="Recent">Durable replicas seen within the timing profile's <c>RecentMs</c>.</param>
+/// <param name="Online">Durable replicas seen within the timing profile's <c>OnlineMs</c>.</param>
+/// <param name="Claims">Replicas being fetched.</param>
 /// <param name="Need">Number of additional replicas needed.</param>
-/// <param name="Urgency">The urgency of the need.</param>
-/// <param name="Copies">A verdict for every holder, ordered by node id.</param>
+/// <param name="Urgency">How urgently they are needed.</param>
+/// <param name="Copies">An explanation for every holder and fetcher, ordered by node id.</param>
 public sealed record SliceReplicaCount(
     int Target, int Durable, int Recent, int Online, int Claims, int Need, RepairUrgency Urgency,
     ImmutableArray<ReplicaCountingExplanation> Copies);

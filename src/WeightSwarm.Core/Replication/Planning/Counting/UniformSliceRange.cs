@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
 /// Consecutive slices of a model that have the same size and are on the same nodes, so their replicas need counting
-/// only once. A model stored only as complete copies has few such runs, however large it is.
+/// only once. If every holder has the whole model, there are few such ranges, however large the model is.
 /// </summary>
 /// <param name="First">The first slice.</param>
 /// <param name="Count">The number of slices, at least 1.</param>

@@ -8,14 +8,14 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <summary>An estimate of when an under-replicated model will get its next replica.</summary>
 /// <param name="Bytes">Total size of the slices with the fewest replicas.</param>
 /// <param name="BytesDone">Bytes of those slices that other nodes report as fetched.</param>
-/// <param name="StartsInMs">Expected time until a node starts fetching: 0 if one has started, is about to or will
-/// when it has fetched other slices; negative if long overdue.</param>
+/// <param name="StartsInMs">Expected time until a node starts fetching. It is 0 if the fetch is running, due now or
+/// queued behind other fetches, and negative if it is long overdue.</param>
 /// <param name="EndsInMs">Time until completion at the rate so far, or null if it cannot be estimated yet.</param>
-/// <param name="WaitReason">Explains to users why no node has started; empty if one has, or should have.</param>
+/// <param name="WaitReason">Explains the wait to users; empty if the fetch is running or already due.</param>
 public sealed record NextReplicaTimeEstimate(
     long Bytes, long BytesDone, long StartsInMs, long? EndsInMs, string WaitReason)
 {
-    /// <summary>Whether a replica is being fetched or is expected to start on time.</summary>
+    /// <summary>False if a fetch should have started long ago but has not.</summary>
     public bool IsExpected => StartsInMs >= 0;
 }
 
@@ -29,7 +29,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     private readonly SliceReplicaCounter _counter = new(view, now);
     private List<NetworkMemberSnapshot>? _busy;
 
-    /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
+    /// <summary>Estimates when a model gains a replica; null if it has enough, or none to copy from.</summary>
     public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
     {
         var counts = UniformSliceRange.Split(model, view)
@@ -76,8 +76,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     }
 
     /// <summary>
-    /// Estimates when a fetch will start, from the delays that nodes observe after startup and before they act on a
-    /// missing replica.
+    /// Estimates when a fetch will start, given that nodes wait after startup and before each repair.
     /// </summary>
     private NextReplicaTimeEstimate EstimateStart(ModelReplicationSnapshot model, SliceReplicaCount count, long bytes)
     {
@@ -94,6 +93,6 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         if (now.UnixMs >= due + timings.StartupQuietMs) return new NextReplicaTimeEstimate(bytes, 0, -1, null, "");
         return new NextReplicaTimeEstimate(bytes, 0, Math.Max(0, due - now.UnixMs), null, now.UnixMs >= due ? ""
             : now.UnixMs < quietUntil ? "the other nodes have just started and are still discovering peers"
-            : "the other nodes are deciding which of them will copy it");
+            : "the other nodes are deciding which of them will make it");
     }
 }

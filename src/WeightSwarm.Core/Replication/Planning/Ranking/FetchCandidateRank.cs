@@ -7,20 +7,19 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 internal readonly record struct FetchCandidateRank(int Rank, int Others, int Full)
 {
     /// <summary>
-    /// The number of planner runs after which other nodes' fetches should be known to this node. They need one run to
-    /// notice a lost replica, and their fetch announcements need another to arrive.
+    /// Number of planner passes until this node can know of a peer's fetch: one for the peer to notice the lost
+    /// replica, and one for its fetch claim to arrive.
     /// </summary>
     public const int PassesToBeSeen = 2;
 
     /// <summary>
-    /// The network provider or country of this node, if it already has its allowed share of the replicas; otherwise
-    /// null. Nodes elsewhere are then preferred for the next replica.
+    /// This node's autonomous system or country, if that location has reached its replica limit; otherwise null.
     /// </summary>
     public LocationAtReplicaLimit? Share { get; init; }
 
     /// <summary>
-    /// Number of extra planner runs that this node waits before fetching a slice. The wait lets nodes in better
-    /// locations fetch it first, or gives all nodes time to see each other's fetch announcements.
+    /// Number of extra planner passes that this node waits before fetching. It waits if nodes in locations with fewer
+    /// replicas should go first, or if space is too scarce to risk a duplicate fetch.
     /// </summary>
     public int PassesToYield { get; init; }
 

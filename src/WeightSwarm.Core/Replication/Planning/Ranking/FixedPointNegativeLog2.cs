@@ -17,7 +17,7 @@ internal static class FixedPointNegativeLog2
     /// <summary>Number of bits after the binary point.</summary>
     public const int FractionBits = 40;
 
-    /// <summary>The maximum result, 64. Returned for the input 1, and for 0, whose logarithm is undefined.</summary>
+    /// <summary>The maximum result, -log2(1 / 2^64) = 64. Also returned for 0, which has no logarithm.</summary>
     public const ulong MaxValue = 64UL << FractionBits;
 
     private const int IndexBits = 12;

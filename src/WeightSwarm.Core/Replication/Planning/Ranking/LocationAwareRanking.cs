@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries:
-/// nodes in the locations with the fewest replicas first, then by placement order. Each ranked node is
-/// counted as a replica at its location, so the remaining order does not change when the first ones start fetching.
+/// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries.
+/// Nodes whose location is below its replica limits come first, in <see cref="Selection.PlacementOrder"/>. Once ranked,
+/// a node is assumed to hold a replica, so the order of the rest stays the same when it really starts fetching.
 /// </summary>
-/// <param name="locations">Location counts of the slice's replicas and claims.</param>
+/// <param name="locations">The slice's replicas per location, including those being fetched.</param>
 /// <param name="candidates">Positions in the node index, ascending.</param>
 /// <param name="scores">The sort key of each candidate.</param>
 /// <param name="eligible">Whether each candidate is eligible.</param>
@@ -36,8 +36,8 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>
-    /// Computes this node's rank among the nodes that could store the model slice. Returns a copy of
-    /// <paramref name="count"/> with that rank and any limit on replicas per location that worsened it.
+    /// Returns <paramref name="count"/> with this node's rank filled in, and with the limit, if any, that this node's
+    /// location has reached.
     /// </summary>
     public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
@@ -60,7 +60,10 @@ internal sealed class LocationAwareRanking(
 
     private int GetNode(int candidate) => candidate == candidates.Length ? self : candidates[candidate];
 
-    /// <summary>Collects the eligible candidates and this node in score order, and returns their number.</summary>
+    /// <summary>
+    /// Fills <c>_waiting</c> with this node and those that could store the slice, in score order, and returns their
+    /// number.
+    /// </summary>
     private int CollectEligible()
     {
         var count = 0;
@@ -71,8 +74,8 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>
-    /// Ranks the remaining candidate nodes, skipping those whose location is more crowded with replicas than
-    /// <paramref name="maxCrowding"/>. Returns true on reaching this node.
+    /// Moves nodes from <c>_waiting</c> to <c>_ahead</c>, except those that exceed more location limits than
+    /// <paramref name="maxCrowding"/>. Stops and returns true when this node would be next.
     /// </summary>
     private bool RankUpTo(ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)
     {

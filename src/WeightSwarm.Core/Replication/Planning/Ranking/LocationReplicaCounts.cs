@@ -2,7 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>The location limits that a new replica on a node would exceed. Lower values are preferred.</summary>
+/// <summary>Whether a new replica would exceed the limit per country or autonomous system. Lower is better.</summary>
 internal enum ExceededLocationLimits : byte
 {
     /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
@@ -14,11 +14,11 @@ internal enum ExceededLocationLimits : byte
 
 /// <summary>
 /// A country or autonomous system that should get no further replica of a model slice. It has reached its limit, or
-/// will when its nodes that are earlier in line have fetched the slice.
+/// will once the nodes there that outrank this one have fetched the slice.
 /// </summary>
 /// <param name="Name">The name, such as "AS3320" or "DE".</param>
 /// <param name="Kind">"AS" or "country".</param>
-/// <param name="Copies">Counted replicas and claims at the location.</param>
+/// <param name="Copies">Replicas at the location, including those being fetched.</param>
 /// <param name="Limit">The location's limit.</param>
 /// <param name="Target">Target number of replicas.</param>
 internal sealed record LocationAtReplicaLimit(string Name, string Kind, int Copies, int Limit, int Target)
@@ -29,15 +29,15 @@ internal sealed record LocationAtReplicaLimit(string Name, string Kind, int Copi
 }
 
 /// <summary>
-/// Counts a model slice's replicas per autonomous system (AS) and country. One network or one law can remove many
-/// replicas at once, so of N replicas an AS should have at most ceil(N/2), and a country at most ceil(2N/3). <para>
-/// These limits affect only the ranking of nodes; a replica above them still counts. Otherwise an unattainable limit
-/// would cause endless replication or block deletions, and nodes with different views would undo each other's work. If
-/// every candidate would exceed a limit, one still takes the slice. Exceeding the country limit is preferred to
-/// exceeding the AS limit. </para> <para> Locations are self-reported, which is sufficient. A node without a location
-/// is never limited, so lying gains nothing over silence. Liars can use up another AS's share and delay its nodes, but
-/// cannot exclude them. The ranking is public, so a high rank can be obtained by other means anyway
-/// (<see cref="RendezvousHashing"/>). </para>
+/// Counts a model slice's replicas per autonomous system (AS) and country. A provider's outage or a legal order can
+/// remove many replicas at once, so of N replicas an AS should have at most ceil(N/2), and a country at most
+/// ceil(2N/3). <para>These limits affect only the ranking of nodes; a replica above them still counts. Otherwise an
+/// unattainable limit would cause endless replication or block deletions, and nodes with different views would undo
+/// each other's work. If every candidate would exceed a limit, one still takes the slice, preferably one that exceeds
+/// only the country limit.</para> <para>Locations are self-reported, which is safe enough. A node that reports none is
+/// never limited, so it gains nothing by lying. Nodes that falsely claim an AS can delay its real nodes, but cannot
+/// exclude them. And the ranking is public, so an attacker can get a high rank anyway
+/// (<see cref="RendezvousHashing"/>).</para>
 /// </summary>
 internal sealed class LocationReplicaCounts
 {
@@ -57,7 +57,7 @@ internal sealed class LocationReplicaCounts
         _marks = new int[_names.Count];
     }
 
-    /// <summary>Creates the counts, or returns null if no node reports a location.</summary>
+    /// <summary>Returns null if no node reports a location.</summary>
     public static LocationReplicaCounts? FromNodes(NetworkMemberSnapshot[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
 

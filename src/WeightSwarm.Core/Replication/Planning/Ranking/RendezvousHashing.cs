@@ -7,31 +7,26 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Weighted rendezvous hashing, which ranks candidate nodes and competing claims without any communication. <para>
-/// Every node computes the same score for each candidate from the epoch salt, a group of slices and the node id, and
-/// the lowest score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as
+/// Weighted rendezvous hashing, which lets all nodes agree on who should fetch a slice without communicating.
+/// <para>Every node computes the same score for each candidate from the epoch salt, a group of slices and the node id.
+/// The lowest score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as
 /// often. Adding or removing a node changes no other score, so nodes with slightly different views agree on almost the
-/// whole ranking. </para> <para> Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties
-/// broken by node id. The factor preserves resolution in the division. See Thaler and Ravishankar, "Using name-based
-/// mappings to increase hit rates" (1998), and for the logarithmic weighting Schindelhauer and Schomaker, "Weighted
-/// distributed hash tables" (SPAA 2005). </para> <para> H64 absorbs the 96 bytes as twelve big-endian words with
-/// SplitMix64's finaliser. Salt and group form one chain and the node id another, so that each is mixed only once per
-/// pass; the two results are then mixed together twice. It is not a cryptographic hash. As with any public order, a
-/// node that grinds ids can rank first for some slices until the salt changes. The defence against dishonest nodes is
-/// auditing, not the order. </para>
+/// whole ranking.</para> <para>Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties broken
+/// by node id. The factor preserves resolution in the division. See Thaler and Ravishankar, "Using name-based mappings
+/// to increase hit rates" (1998), and for the logarithmic weighting Schindelhauer and Schomaker, "Weighted distributed
+/// hash tables" (SPAA 2005).</para> <para>H64 mixes two digests, which can each be computed once and reused: the order
+/// digest of salt and group, and the node digest. Both absorb big-endian words with SplitMix64's finaliser. H64 is not
+/// cryptographic. As with any public order, a node that tries many ids can rank first for some slices until the salt
+/// changes. Audits, not the order, are the defence against dishonest nodes.</para>
 /// </summary>
 internal static class RendezvousHashing
 {
     /// <summary>Number of consecutive model slices (a group) for which a node has the same rendezvous score.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>
-    /// Number of consecutive slices that use the same ranking of nodes, in models larger than
-    /// <see cref="LargeModelBytes"/>.
-    /// </summary>
+    /// <summary>The group size in models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>Model size (500 GiB) above which more consecutive slices use the same ranking of nodes.</summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
@@ -49,17 +44,11 @@ internal static class RendezvousHashing
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (FixedPointNegativeLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>
-    /// Combines the digests of a group of model slices and of a node into a uniform 64-bit hash, from which the node's
-    /// rendezvous score is computed.
-    /// </summary>
+    /// <summary>Returns H64: a uniform 64-bit hash of an order digest and a node digest.</summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>
-    /// Hashes a model slice group's key with the current period's network-wide salt. The digest is reused to score
-    /// every node for that group.
-    /// </summary>
+    /// <summary>Hashes the epoch salt and a group key. The digest is reused to score every node.</summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 
@@ -78,13 +67,12 @@ internal static class RendezvousHashing
         return Hash256.Compute(name);
     }
 
-    /// <summary>Returns how many consecutive slices of a model use the same ranking of candidate nodes.</summary>
     public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>
     /// Returns a node's weight: its free space in MiB, rounded down to a power of the square root of two, at least 1.
-    /// It is deliberately coarse, so that a rank moves only when free space changes by 41 %, yet 350 MB still outweighs
-    /// 200 MB. Uptime is not considered.
+    /// Steps of 41 % are coarse enough to keep ranks stable as disks fill, and fine enough to tell 350 MB from 200 MB.
+    /// Uptime is not considered.
     /// </summary>
     public static ulong GetWeight(long freeBytes)
     {

@@ -3,14 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Limits the model slices that a node has announced it will fetch but has not fetched yet. Other nodes leave such
-/// slices alone, so a node announces only what it can fetch soon. <para> The limit is what the node fetches in one
-/// planning interval at its measured throughput, but at least min(4, free space / 100 GiB + 1) nominal slices (1 GiB,
-/// or the policy's slice size if larger). It is applied in bytes, so that small slices are not slow: at least 16 fit,
-/// and at most <see cref="MaxClaims"/>. The first fetch is always allowed, whatever its size. While the mass-outage
-/// circuit breaker is open, the limit is one nominal slice. </para> <para> Repairs of a last replica (urgency U0) have
-/// a separate limit, which the breaker does not reduce, so that nothing delays them. Without it, when 30 % of 2,000
-/// simulated nodes failed, the slowest such repair waited half an hour behind less urgent ones. </para>
+/// Limits this node's unfinished fetch claims. Other nodes leave a claimed slice alone, so a node claims only what it
+/// can fetch soon. <para>The byte limit is what the node fetches in one planning interval, but at least min(4, free
+/// space / 100 GiB + 1) full slices. A full slice is 1 GiB, or the network's slice size if larger. While the circuit
+/// breaker for mass outages is open, the limit is one full slice. The first fetch is allowed whatever its size. The
+/// count limit matters only for small slices, and is between 16 and <see cref="MaxClaims"/>.</para> <para>Repairs of a
+/// last replica (urgency U0) have limits of their own, which the breaker does not reduce. With shared limits, when 30 %
+/// of 2,000 simulated nodes failed, one such repair waited half an hour behind less urgent ones.</para>
 /// </summary>
 internal sealed class FetchAnnouncementBudget
 {
@@ -52,7 +51,7 @@ internal sealed class FetchAnnouncementBudget
             _openForLastCopies = (_openForLastCopies.Claims + 1, _openForLastCopies.Bytes + bytes);
     }
 
-    /// <summary>Reserves room to announce one more fetch. Returns false if the limit has been reached.</summary>
+    /// <summary>Counts one more fetch, or returns false if it would exceed the byte limit or the count limit.</summary>
     public bool TryOpen(long bytes, RepairUrgency urgency)
     {
         if (!Fits(bytes, urgency)) return false;

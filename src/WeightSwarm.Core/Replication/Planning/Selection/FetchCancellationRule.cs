@@ -16,9 +16,9 @@ internal static class FetchCancellationRule
     public static bool MayCancel(SliceFetchAnnouncement claim) => claim.ProgressPercent < NoCancelPercent;
 
     /// <summary>
-    /// Returns why this node should stop fetching a model slice, or null to continue. Call it right after
-    /// <paramref name="tally"/> has counted the slice's replicas, excluding this node's fetch. If
-    /// <paramref name="completesCopy"/> is set, the fetch continues even if the slice already has enough replicas.
+    /// Returns why this node should stop fetching a slice, or null to continue. <paramref name="count"/> must be the
+    /// latest result of <paramref name="tally"/>, without this node's own claim. <paramref name="completesCopy"/> means
+    /// that this node wants the slice even if it has enough replicas, as for a pinned model.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchAnnouncement claim,
@@ -40,8 +40,7 @@ internal static class FetchCancellationRule
     }
 
     /// <summary>
-    /// Returns a reason to cancel this node's fetch if another node in its failure domain already has a replica of the
-    /// slice that counts, or is fetching one and takes precedence; otherwise null.
+    /// Returns a reason to cancel if this node's failure domain already has a replica or a higher-ranked fetch.
     /// </summary>
     private static string? FindDomainConflict(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchAnnouncement claim)

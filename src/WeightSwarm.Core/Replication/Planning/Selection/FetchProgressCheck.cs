@@ -3,9 +3,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// A download of a model slice by another node, whose progress this node asks it to prove. This node asks because it
-/// would be among the first to take over if that download stalled.
+/// A peer's fetch claim for which this node requests proof of progress, because it would be among the first to take
+/// over. <c>TtlMs</c> is how long the claim counts as a replica in progress if it does not advance.
 /// </summary>
-/// <param name="Claim">The claimant and the slice.</param>
-/// <param name="TtlMs">How long the claim counts without progress.</param>
 internal sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);

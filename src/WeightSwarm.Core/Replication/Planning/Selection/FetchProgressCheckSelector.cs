@@ -22,9 +22,9 @@ internal sealed class FetchProgressCheckSelector(PlannerNodeTable nodes, Replica
     public IReadOnlyList<FetchProgressCheck> Found => _found;
 
     /// <summary>
-    /// Selects which of the other nodes that are downloading a model slice must prove their progress.
-    /// <paramref name="tally"/> must have just counted this slice's replicas, and <paramref name="count"/> excludes
-    /// this node's own download. <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// Adds the fetch claims for one slice that need proof to <see cref="Found"/>. <paramref name="count"/> must be the
+    /// latest result of <paramref name="tally"/>, without this node's own claim. <paramref name="mayTake"/> returns
+    /// whether this node could store the slice.
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
     {

@@ -4,19 +4,17 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The nodes that are ahead of this one in line to store a slice, and are already downloading other slices of the same
-/// model. A node announces only a few downloads at a time. Other nodes must leave the remaining slices to it, or no
-/// node would get a complete copy.
+/// The nodes that outrank this one for a slice and are already fetching other slices of its model. A node claims only a
+/// few slices at a time, so this node must wait for them, or nobody would get a complete copy.
 /// </summary>
 /// <param name="Count">Number of such nodes.</param>
-/// <param name="Slices">How many slices of the model they have together, adding up partly fetched ones.</param>
+/// <param name="Slices">Total slices of the model that they have. Two half-fetched slices count as one.</param>
 internal readonly record struct HigherRankedFetchers(int Count, int Slices)
 {
     /// <summary>
-    /// Returns how long this node leaves a slice to the nodes ahead of it while they make no progress, in multiples of
-    /// a fetch announcement's lifetime. The result is 0 if there are fewer such nodes than missing replicas, and 1 if
-    /// there are just enough. Each extra node adds 1, since several slow fetches suggest a slow source. For a slice
-    /// with one replica left that nobody is fetching, "enough" means at least two nodes.
+    /// Returns how long this node waits for these nodes if they stall, in fetch claim lifetimes. It is 0 if they are
+    /// too few to make the missing replicas, and 1 if they are just enough. Each extra node adds 1, because if all of
+    /// them are slow, the source is probably the cause. A last replica that nobody is fetching needs two nodes.
     /// </summary>
     public int GetPatience(SliceReplicaTally tally)
     {

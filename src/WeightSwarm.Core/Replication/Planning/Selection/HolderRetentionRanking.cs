@@ -8,11 +8,11 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks the nodes that store some of a model, to decide which fetch the rest and which delete surplus slices. With a
-/// replica target of N, up to N nodes ("keepers") rank first, and only they fetch the rest. They must be in distinct
-/// failure domains and have the whole model or space for it; nodes with more slices are preferred. A node deletes
-/// surplus slices only if N others rank above it. Fetching raises a node's rank and deleting lowers it, so neither
-/// undoes the other.
+/// Ranks a model's holders, to decide which of them complete their copy and which delete surplus slices. With a target
+/// of N, up to N "keepers" rank first, and only they fetch their missing slices. They must be in distinct failure
+/// domains and have the whole model or space for it; nodes with more slices are preferred. A node deletes surplus
+/// slices only if N others rank above it. Fetching raises a node's rank and deleting lowers it, so no node alternates
+/// between the two.
 /// </summary>
 internal sealed class HolderRetentionRanking
 {

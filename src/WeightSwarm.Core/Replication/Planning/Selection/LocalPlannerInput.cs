@@ -7,6 +7,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The bytes and model slices that a node fetches in one planning interval; 0 if not measured.</summary>
 internal readonly record struct FetchThroughput(long Bytes, int Slices);
 
+/// <summary>The state of this node that a planner pass needs besides the view.</summary>
 internal sealed record LocalPlannerInput
 {
     /// <summary>
@@ -20,7 +21,7 @@ internal sealed record LocalPlannerInput
         ImmutableSortedDictionary<Hash256, long>.Empty;
     /// <summary>Model slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>Model slices that this node stores or has files of, by model id. They are never refetched.</summary>
+    /// <summary>Slices that this node stores, by model id. They are never fetched again.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
     /// <summary>
     /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new model slices are fetched.
@@ -28,10 +29,7 @@ internal sealed record LocalPlannerInput
     public int Health { get; init; }
     /// <summary>Whether the node has just started and does not yet know what it and its peers hold.</summary>
     public bool InStartupQuiet { get; init; }
-    /// <summary>
-    /// Whether the circuit breaker is open after a mass outage or loss of neighbours. If so, only the two most urgent
-    /// classes of repair (U0 and U1) run.
-    /// </summary>
+    /// <summary>Whether the <see cref="OutageCircuitBreaker"/> is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen { get; init; }
     /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; init; }
@@ -47,9 +45,8 @@ internal sealed record LocalPlannerInput
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of 1 GiB model slices that this node may fetch at once, unless its <see cref="Throughput"/>
-    /// allows more. The planner also caps the number at 1 plus one per 100 GiB of free space. Smaller slices count in
-    /// proportion to their size, so up to four times as many are allowed.
+    /// Base number of concurrent fetches, which <see cref="FetchAnnouncementBudget"/> adjusts for free space, slice
+    /// size and <see cref="Throughput"/>.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
     public FetchThroughput Throughput { get; init; }
@@ -64,8 +61,8 @@ internal sealed record LocalPlannerInput
     public bool TrustsView => HoldReason is null;
 
     /// <summary>
-    /// Returns the slices of a model to fetch without delay. If the owner has pinned the model to this node, that is
-    /// all of them. Otherwise it is those for which other replicas were just deleted to make room.
+    /// Returns the slices of a model to fetch without waiting for other nodes: all if it is pinned, and otherwise those
+    /// in <see cref="RoomMadeFor"/>.
     /// </summary>
     public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
         : RoomMadeFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;

@@ -21,8 +21,7 @@ internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ul
 internal sealed class PartialCopyCompleter
 {
     /// <summary>
-    /// Maximum bytes downloaded per hour to complete partly stored models. Unused allowance does not carry over. The
-    /// interval is the timing profile's <c>U3.StepMs</c>, so it can differ from an hour.
+    /// Maximum bytes fetched per <c>U3.StepMs</c> (an hour by default). Unused bytes do not carry over.
     /// </summary>
     public const long BytesPerStep = 1L << 30;
 
@@ -38,9 +37,8 @@ internal sealed class PartialCopyCompleter
     public bool IsFetching(Hash256 model, int slice) => _current == (model, slice);
 
     /// <summary>
-    /// Chooses the partly stored model that is closest to complete, and returns a step that fetches its next slice;
-    /// null if none should be fetched now. <paramref name="spareBytes"/> is the free space that no repair needs; 0
-    /// while this node is busy with repairs.
+    /// Returns a step that fetches the next slice of the most nearly complete model; null if none should be fetched
+    /// now. <paramref name="spareBytes"/> is the free space not set aside for missing replicas; 0 during other fetches.
     /// </summary>
     public ReplicationPlanStep? Decide(
         SwarmView view, LocalPlannerInput own, List<PartialCopy> copies, long spareBytes, Instant now)
@@ -63,6 +61,6 @@ internal sealed class PartialCopyCompleter
         _current = (next.Model.Entry.ModelId, next.Slice);
         return new ReplicationPlanStep(
             ReplicationPlanAction.Take, next.Model.Entry.ModelId, next.Slice, RepairUrgency.U3, bytes, next.Score, 0,
-            $"making this node's copy whole: {ByteSize.Format(next.MissingBytes)} to go");
+            $"completing this node's copy of the model: {ByteSize.Format(next.MissingBytes)} to go");
     }
 }

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks the nodes that could fetch one model's slices. Losing any slice loses the model, so each copy is placed on as
-/// few nodes as possible. Nodes already fetching the model rank first, then those with space to complete it. Ties go to
-/// the node with more of its slices, then by rendezvous score. Valid for one planner pass.
+/// Ranks the nodes that could fetch one model's slices. Losing any slice loses the model, so the order favours keeping
+/// a model's slices together. Nodes already fetching the model rank first, then those with space to complete it. Ties
+/// go to the node that stores more of the model, then by rendezvous score. Valid for one planner pass.
 /// </summary>
 internal sealed class PlacementOrder
 {
@@ -27,22 +27,20 @@ internal sealed class PlacementOrder
         Shares = nodes.View.Find(model.ModelId) is { } seen ? HeldModelPortion.Collect(nodes, seen) : [];
     }
 
-    /// <summary>The model's input to rendezvous hashing, from which each node's placement score is computed.</summary>
+    /// <summary>The result of <see cref="ComputeDigest"/> for this model.</summary>
     public ulong Digest { get; }
 
     /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
     public SortedList<int, HeldModelPortion> Shares { get; }
 
     /// <summary>
-    /// Returns the rendezvous hash digest used to rank nodes for a model. Some daemons rank nodes for each group of
-    /// slices instead. The first group's digest is used, so that both methods agree for a model with only one group.
+    /// Returns the order digest that ranks nodes for a whole model. It is that of the first slice group, so that for a
+    /// small model it agrees with daemon versions that rank each group separately.
     /// </summary>
     public static ulong ComputeDigest(Hash256 salt, Entry model) =>
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
 
-    /// <summary>
-    /// Whether the node with this placement sort key is fetching the model or has room for all of it.
-    /// </summary>
+    /// <summary>Whether a sort key belongs to a node that can be expected to store the whole model.</summary>
     public static bool IsFitting(ulong key) => (NodePreferenceTier)(key >> TierShift) <= NodePreferenceTier.FitsWhole;
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
@@ -52,13 +50,12 @@ internal sealed class PlacementOrder
     /// <summary>Whether a node's published free space is enough for what it lacks of the model.</summary>
     public bool CanFinish(int node) => _nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
 
-    /// <summary>Returns the key that ranks a node, given by index, as a place for the model; lower is better.</summary>
+    /// <summary>Returns the sort key of the node with this index; lower is better.</summary>
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
 
     /// <summary>
-    /// Returns the key that ranks a node as a place for the model when space is scarce. Nodes must agree on this order
-    /// before they learn of each other's fetches. A running fetch therefore improves a node's rank only if the whole
-    /// model may fit on that node.
+    /// Returns a node's sort key for when space is scarce. A running fetch improves it only if the whole model may fit
+    /// on the node. Nodes learn of fetches at different times, and must agree on this order regardless.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
         node, IsWorking(node) && HeldModelPortion.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
@@ -76,10 +73,7 @@ internal sealed class PlacementOrder
             | score >> (63 - SlicesShift);
     }
 
-    /// <summary>
-    /// Returns the key that ranks a node as a place for the model, for a node that stores none of it yet. It depends on
-    /// the node's rendezvous hashing score and free bytes; lower is better.
-    /// </summary>
+    /// <summary>Returns the sort key of a node that stores none of the model.</summary>
     public ulong GetNewcomerKey(ulong score, long freeBytes) =>
         (ulong)(freeBytes >= _modelBytes
             ? NodePreferenceTier.FitsWhole : NodePreferenceTier.Other) << TierShift | score >> (63 - TierShift);

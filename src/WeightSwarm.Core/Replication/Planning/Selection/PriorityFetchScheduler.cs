@@ -5,9 +5,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Plans the fetches that this node starts without waiting for other candidate nodes: slices of pinned models, and
-/// slices that it has made space for by deleting other replicas. They get free space before any repair. An instance
-/// serves one planner pass.
+/// Plans the fetches for which this node does not wait its turn: slices of pinned models, and slices for which it has
+/// deleted other replicas. They get free space before any repair. Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, FetchAnnouncementBudget budget, TimingProfile timings)
@@ -17,12 +16,10 @@ internal sealed class PriorityFetchScheduler(
     /// <summary>Bytes reserved for the slices added to this scheduler, which other fetches must leave free.</summary>
     public long ReservedBytes { get; private set; }
 
-    /// <summary>Adds a slice that this node must store, but neither has nor is fetching.</summary>
-    /// <param name="model">The slice's model.</param>
-    /// <param name="slice">The slice's index.</param>
-    /// <param name="urgency">The urgency of the slice's deficit, if it has one.</param>
-    /// <param name="score">The rendezvous score that this node would announce when fetching the slice.</param>
-    /// <param name="obstacle">Why this node cannot fetch the slice, free space aside; null if it can.</param>
+    /// <summary>
+    /// Adds a slice that this node must store, but neither has nor is fetching. <paramref name="score"/> goes into the
+    /// fetch claim. <paramref name="obstacle"/> is why this node cannot fetch the slice, free space aside, or null.
+    /// </summary>
     public void Add(Entry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
     {
         var bytes = model.GetSliceBytes(slice);
@@ -47,7 +44,7 @@ internal sealed class PriorityFetchScheduler(
         {
             var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, freeBytes) : wanted;
             if (step.Action == ReplicationPlanAction.Take) freeBytes -= step.Bytes;
-            var purpose = isPinned ? "pinned on this node" : "this node has made room for it";
+            var purpose = isPinned ? "pinned on this node" : "this node has freed space for this part";
             steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
         }
         return steps;

@@ -17,8 +17,8 @@ internal sealed record ReplicaDeficit
     /// <summary>The rendezvous score that this node would announce when fetching the slice; lower is better.</summary>
     public required ulong Score { get; init; }
     /// <summary>
-    /// Tie-breaker between equally urgent repairs: this node's rendezvous hashing score for the model, then the slice's
-    /// position in the order in which this node fetches the model's slices.
+    /// Tie-breaker between equally urgent repairs: this node's rendezvous score for the model, then
+    /// <see cref="ReplicaPlacementRanker.GetPosition"/>.
     /// </summary>
     public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }

@@ -6,10 +6,11 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks this node among the candidates to store a model slice. A candidate is reachable, trusted (not new), accepts
-/// new data and has space. It does not already store, fetch or decline the slice, and shares no failure domain with a
-/// replica. The <see cref="PlacementOrder"/> is computed once per model, and the rank once per run of slices with the
-/// same holders.
+/// Ranks this node among the candidates to store a model slice. A candidate is reachable, trusted, accepts new data and
+/// has space. It does not already store, fetch or decline the slice, and shares no failure domain with a replica.
+/// <para>The members refer to the <i>current slice</i>. To set it, count its replicas with
+/// <see cref="ModelReplicaCounter"/> and call <see cref="SelectGroup"/>. The <see cref="PlacementOrder"/> is computed
+/// once per model, and the rank once per run of slices with the same holders.</para>
 /// </summary>
 internal sealed class ReplicaPlacementRanker
 {
@@ -53,8 +54,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Estimates how many bytes of the under-replicated slices passed to <see cref="Count"/> other nodes can store.
-    /// Each node is assumed to take every slice that it is eligible for, up to 3/4 of its free space.
+    /// Estimates how many bytes other nodes can take, over all calls to <see cref="Count"/> so far. Each node is
+    /// assumed to take every slice that it is eligible for, up to 3/4 of its free space.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -72,23 +73,19 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>
-    /// This node's rendezvous hash score for the slices chosen with <see cref="SelectGroup"/>. The node includes it
-    /// when it announces that it is fetching one of them.
-    /// </summary>
+    /// <summary>This node's rendezvous score for the current slice's group, as published in fetch claims.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>This node's rendezvous hash score for the current model.</summary>
+    /// <summary>This node's rendezvous score for the current slice's model as a whole.</summary>
     public ulong OwnModelScore => RendezvousHashing.ComputeScore(Order.Digest, _ownDigest, _ownWeight);
 
-    /// <summary>Whether this node has recently made progress in fetching the selected model.</summary>
+    /// <summary>Whether this node has recently made progress in fetching the current slice's model.</summary>
     public bool IsWorking => Order.IsWorking(_nodes.Self);
 
     private PlacementOrder Order => _order ??= new PlacementOrder(_nodes, _entry!);
 
     /// <summary>
-    /// Sets the model and slice that later calls on this object refer to. Consecutive slices form groups that share one
-    /// rendezvous hash score.
+    /// Makes a slice the current one. The scores are recomputed only if it is in another slice group.
     /// </summary>
     public void SelectGroup(Entry model, int slice)
     {
@@ -105,10 +102,7 @@ internal sealed class ReplicaPlacementRanker
         OwnScore = RendezvousHashing.ComputeScore(_groupDigest, _ownDigest, _ownWeight);
     }
 
-    /// <summary>
-    /// Counts the nodes that could store the current slice (the one whose replicas were last counted), and returns this
-    /// node's position among them. Call <see cref="SelectGroup"/> for the slice first.
-    /// </summary>
+    /// <summary>Like <see cref="Peek"/>, but also includes the slice in <see cref="OthersUsableBytes"/>.</summary>
     public FetchCandidateRank Count(long bytes)
     {
         var count = Peek(bytes);
@@ -125,10 +119,7 @@ internal sealed class ReplicaPlacementRanker
         _requestedOfEligible = 0;
     }
 
-    /// <summary>
-    /// Ranks this node for the current slice like <see cref="Count"/>, but does not add the slice's size to
-    /// <see cref="OthersUsableBytes"/>.
-    /// </summary>
+    /// <summary>Returns this node's rank among the candidates for the current slice, which has this size.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -161,9 +152,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Finds the nodes that are already fetching the model and have priority over this node for the current slice (the
-    /// one whose replicas were last counted). New or distrusted nodes are included only as far as their replicas would
-    /// count. Call <see cref="SelectGroup"/> for the slice first.
+    /// Finds the nodes that outrank this one for the current slice and are already fetching its model. Untrusted nodes
+    /// are included only up to the <see cref="UntrustedNodeReplicaLimit"/>.
     /// </summary>
     public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -185,9 +175,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Whether this node should abandon a model that it has just started fetching, because enough nodes with priority
-    /// over it are making complete copies. Without this check, each node would win some slices and one copy would be
-    /// split between them. First count a slice's replicas and call <see cref="SelectGroup"/> for it.
+    /// Whether this node should abandon a model that it has just started fetching, because enough higher-ranked nodes
+    /// are making complete copies. Deciding slice by slice would split one copy between them.
     /// </summary>
     public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -218,8 +207,7 @@ internal sealed class ReplicaPlacementRanker
         _nodes.Locations?.GetCrowding(node) ?? ExceededLocationLimits.None;
 
     /// <summary>
-    /// Returns the index of the preferred node for storing the current slice (the one whose replicas were last
-    /// counted), or -1 if none can. It may be this node. Call <see cref="SelectGroup"/> for the slice first.
+    /// Returns the index of the best candidate for the current slice, which may be this node; -1 if there is none.
     /// <paramref name="freeBytes"/> is each node's remaining space, by index.
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
@@ -255,8 +243,7 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Whether a node is online, trusted and accepts new replicas. Nodes after it in the placement order give such a
-    /// node time to fetch a slice first.
+    /// Whether a node is online, trusted and accepts new replicas, so that others should wait for it.
     /// </summary>
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;

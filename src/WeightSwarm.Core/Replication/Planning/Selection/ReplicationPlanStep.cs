@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>The action of a plan step.</summary>
+/// <summary>What the planner tells this node to do about one model slice.</summary>
 public enum ReplicationPlanAction
 {
     /// <summary>Announce to other nodes that this node will fetch the model slice, and start fetching.</summary>

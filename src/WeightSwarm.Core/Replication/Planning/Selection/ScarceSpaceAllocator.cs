@@ -23,9 +23,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Includes a model slice in the allocation of free space if it needs more replicas. It is included even if this
-    /// node stores or is fetching it, since another node may need to copy it. <paramref name="count"/> includes this
-    /// node's own fetch.
+    /// Adds a slice to the allocation if it needs more replicas and has a source. Call it even for slices that this
+    /// node stores or is fetching, because they take space on other nodes. <paramref name="count"/> includes this
+    /// node's own claim. <paramref name="isAddition"/> marks a recently catalogued model, which is served last.
     /// </summary>
     public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
@@ -35,9 +35,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>
-    /// Applies the allocation to the order in which nodes fetch missing replicas. This node goes first for the model
-    /// slices allocated to it, and after other nodes for the rest. If other nodes could fetch a slice, this node still
-    /// waits for their announcements first, because it has no space to waste on a duplicate.
+    /// Computes the allocation and updates this node's rank in each deficit: first for the slices allocated to it, and
+    /// behind other nodes for the rest. Even when first, it waits for other nodes' fetch claims to arrive, because it
+    /// has no space to waste on a duplicate.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {

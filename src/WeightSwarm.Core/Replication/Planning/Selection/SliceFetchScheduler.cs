@@ -32,7 +32,7 @@ internal sealed class SliceFetchScheduler(
     ScarceSpaceAllocator? allocation)
 {
     public const string ModelTakesNoSlices =
-        "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+        "this node cannot add to this model, which is unshared, served from the owner's folder, or unreadable";
 
     /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
@@ -102,7 +102,6 @@ internal sealed class SliceFetchScheduler(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>Returns the free space, in bytes, that is available for a model slice.</summary>
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 
@@ -142,7 +141,7 @@ internal sealed class SliceFetchScheduler(
         if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.Bytes;
         if (now < leftUntil)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
-                "left to the nodes that are copying this model: starts if they stop or are too slow");
+                "other nodes are copying this model: this node takes over if they stop or are too slow");
         if (now < confirmed)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 $"waiting {DurationFormatter.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
@@ -159,9 +158,8 @@ internal sealed class SliceFetchScheduler(
         && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;
 
     /// <summary>
-    /// Returns how many places this node moves back in the queue to fetch a slice, so that nodes in locations with
-    /// fewer replicas go first. Once no such node is left, this node moves up again, which restarts its wait; a plain
-    /// delay would not.
+    /// Converts <see cref="FetchCandidateRank.PassesToYield"/> into extra places in the queue. Places, unlike a plain
+    /// delay, make the wait restart when this node no longer has to yield (see <see cref="SliceFetchWaitState"/>).
     /// </summary>
     private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
@@ -183,7 +181,7 @@ internal sealed class SliceFetchScheduler(
                 "free space is reserved for parts with fewer copies");
         if (_freeBytes - _started.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
-                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved to finish other models");
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for unfinished models");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");

@@ -13,16 +13,14 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     public static SliceFetchWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
-    /// Returns when this node's wait for its turn to fetch the model slice starts: once the shortage has lasted for
-    /// <paramref name="confirmMs"/>. The wait restarts if this node later moves up the queue, because a node ahead left
-    /// or its fetch timed out. Otherwise many overdue nodes would then fetch at once.
+    /// Returns the time from which this node's turn is counted: when the shortage has lasted
+    /// <paramref name="confirmMs"/>, or when this node last moved up the queue, whichever is later. Without that
+    /// restart, many nodes would be overdue at once whenever a node ahead left or timed out.
     /// </summary>
     public long GetTurnsStartMs(RepairUrgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
-    /// <summary>
-    /// Returns when the model slice was first seen to lack replicas at the given urgency. Throws if it never was.
-    /// </summary>
+    /// <summary>Returns when the shortage first had this urgency. Throws if it never did.</summary>
     public long GetSinceMs(RepairUrgency urgency) => (urgency switch
     {
         RepairUrgency.U0 => U0,
@@ -32,30 +30,28 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     })!.Value;
 
     /// <summary>
-    /// The highest replica count seen for the model slice while space was scarce, including fetches in progress. Each
-    /// increase restarts this node's wait to fetch it, so that all nodes learn of one new replica before another
-    /// starts.
+    /// The slice's highest replica count while space was scarce, including fetches in progress. Each increase restarts
+    /// this node's wait, so that replicas are added one at a time.
     /// </summary>
     public int Copies { get; init; }
 
     /// <summary>
-    /// The download progress of the nodes ahead of this one in the queue to fetch the model: the most slices that they
-    /// have had in total, and when they reached that number. Null while this node is not waiting for them.
+    /// The highest <see cref="HigherRankedFetchers.Slices"/> seen, and when it was reached. Null while this node is not
+    /// waiting for such nodes.
     /// </summary>
     public (int Slices, long AtMs)? Delivered { get; init; }
 
     /// <summary>
-    /// Returns this state updated with the download progress (total slices) of the nodes ahead of this one in the queue
-    /// to fetch the model. Pass null once too few of them are downloading. This node's wait for its turn then restarts,
-    /// so that the waiting nodes do not all take over at once.
+    /// Records <see cref="HigherRankedFetchers.Slices"/>. Pass null once this node stops waiting for those nodes. That
+    /// restarts its wait, so that the waiting nodes do not all take over at once.
     /// </summary>
     public SliceFetchWaitState WithWorkers(int? slices, long nowMs) =>
         slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
         : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
 
     /// <summary>
-    /// Returns when this node stops waiting for the nodes ahead of it in the queue to fetch the slice. It stops if they
-    /// gain no slice for <c>ClaimTtlMs</c>, or once the shortage has lasted for <c>MaxFetchMs</c>. Both timeouts are
+    /// Returns when this node stops waiting for the <see cref="HigherRankedFetchers"/>: after <c>ClaimTtlMs</c> in
+    /// which they complete no slice, or after the slice has lacked replicas for <c>MaxFetchMs</c>. Both timeouts are
     /// multiplied by <paramref name="patience"/>.
     /// </summary>
     public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int patience) =>
@@ -63,9 +59,8 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
             delivered.AtMs + patience * waits.ClaimTtlMs, GetSinceMs(urgency) + patience * waits.MaxFetchMs);
 
     /// <summary>
-    /// Returns this state updated with how urgently the model slice needs replicas, and with this node's place in the
-    /// queue to fetch it. The time at which each urgency was first seen is kept. If space is scarce,
-    /// <paramref name="copies"/> is the number of replicas stored or being fetched; otherwise it is 0.
+    /// Records the slice's current urgency and this node's place in the queue. <paramref name="copies"/> is the slice's
+    /// replica count, including fetches, if space is scarce; otherwise 0.
     /// </summary>
     public SliceFetchWaitState WithObservation(RepairUrgency urgency, int slot, int copies, long nowMs)
     {

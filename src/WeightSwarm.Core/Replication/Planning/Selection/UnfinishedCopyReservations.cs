@@ -13,9 +13,6 @@ internal sealed class UnfinishedCopyReservations
     private readonly SortedDictionary<Hash256, long[]> _unstarted = [];
     private readonly long[] _reserved = new long[(int)RepairUrgency.None];
 
-    /// <summary>
-    /// The disk space, in bytes, reserved for finishing the models that this node has started to fetch.
-    /// </summary>
     public long ReservedBytes => _reserved.Sum();
 
     /// <summary>
@@ -33,9 +30,7 @@ internal sealed class UnfinishedCopyReservations
         }
     }
 
-    /// <summary>
-    /// Returns the free space, in bytes, that a slice may not use because it is reserved for finishing other models.
-    /// </summary>
+    /// <summary>Returns the bytes that are reserved for other models and so unavailable to this slice.</summary>
     public long GetReservedBytes(ReplicaDeficit deficit)
     {
         if (deficit.Urgency == RepairUrgency.U0 || !_unstarted.ContainsKey(deficit.Model.ModelId)) return 0;

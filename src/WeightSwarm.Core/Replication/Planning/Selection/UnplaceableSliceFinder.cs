@@ -13,8 +13,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 public sealed record PlacementFailure(string Text, bool LacksPath, bool SharesDomain);
 
 /// <summary>
-/// Finds model slices that need replicas but that no node can store, and explains why. New, untrusted nodes count as
-/// eligible. An instance is valid for one network view at one time, and is not thread-safe.
+/// Finds model slices that need replicas but that no node can store, and explains why. Unlike in the planner's ranking,
+/// even a newly joined node is a candidate. Create a new instance for each query. Not thread-safe.
 /// </summary>
 public sealed class UnplaceableSliceFinder
 {
@@ -77,7 +77,9 @@ public sealed class UnplaceableSliceFinder
         return false;
     }
 
-    /// <summary>Returns the ways to connect to a slice's online holders, or to all holders if none is online.</summary>
+    /// <summary>
+    /// Returns the combined paths of a slice's online holders, or of all its holders if none is online.
+    /// </summary>
     private ConnectionPaths GetSourcePaths(ModelReplicationSnapshot model, int slice)
     {
         var (online, all) = (ConnectionPaths.None, ConnectionPaths.None);
@@ -139,8 +141,8 @@ public sealed class UnplaceableSliceFinder
             if (_declined.Count > 0) parts.Add(DescribeDeclines());
             Add(parts, _full, "is full", "are full");
             Add(parts, _noDonation, "donates no space", "donate no space");
-            Add(parts, _sameDomain, "shares an operator, site or subnet with a copy",
-                "share an operator, site or subnet with a copy");
+            Add(parts, _sameDomain, "shares an operator, site or subnet with a holder",
+                "share an operator, site or subnet with a holder");
             Add(parts, _closed, "accepts no new parts", "accept no new parts");
             Add(parts, _offline, "is offline", "are offline");
             return $"of {Plural.Format(_total, "other node", "other nodes")}, {string.Join(", ", parts)}";

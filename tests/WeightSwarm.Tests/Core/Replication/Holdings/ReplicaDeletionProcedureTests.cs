@@ -161,7 +161,7 @@ public sealed class ReplicaDeletionProcedureTests
         var facts = Facts(3, Ticket(2, -1), Ticket(3, -2), Ticket(4, -3));
         var (release, action) = _rule.Advance(Announced(Facts(3)), facts, _start.Plus(_timings.ReleaseWaitMs));
         Assert.Equal(
-            (ReplicaDeletionAction.Withdraw, "only 0 of 3 copies elsewhere could be proven"),
+            (ReplicaDeletionAction.Withdraw, "other nodes proved only 0 of the 3 copies needed"),
             (action, release.StatusText));
     }
 

@@ -186,7 +186,7 @@ public sealed class ReplicationPlannerTests
         var freeByModel = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = freeByModel });
         const string reason =
-            "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
+            "this node cannot add to this model, which is unshared, served from the owner's folder, or unreadable";
         Assert.Equal((ReplicationPlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = freeByModel.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
         Assert.NotEqual(ReplicationPlanAction.Blocked,

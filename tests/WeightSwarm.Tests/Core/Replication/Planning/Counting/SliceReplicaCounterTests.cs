@@ -79,7 +79,7 @@ public sealed class SliceReplicaCounterTests
     {
         var count = Explain(OneModel().Node(1).Holds(2, 0));
         Assert.Equal(0, count.Durable);
-        Assert.Equal("not counted: not seen recently", Assert.Single(count.Copies).Reason);
+        Assert.Equal("not counted: the node has not been seen recently", Assert.Single(count.Copies).Reason);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class SliceReplicaCounterTests
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 2_000).Claims(2, 0).Claims(3, 0));
         Assert.Equal(0, count.Claims);
         Assert.Equal(
-            ["download ignored: offline for 2 s", "download ignored: not seen recently"],
+            ["download ignored: offline for 2 s", "download ignored: the node has not been seen recently"],
             count.Copies.Select(c => c.Reason));
     }
 

@@ -104,7 +104,7 @@ public sealed class FetchProgressCheckSelectorTests
         var why = new SliceReplicaCounter(view, SwarmFixture.Now).Explain(
             WithClaims(view, claim => claim with { IsDisproved = true }).Models[0], 0);
         Assert.Contains(why.Copies, copy => copy.Node == SwarmFixture.Id(Claimant) &&
-            copy.Reason.Contains("the node failed to prove it", StringComparison.Ordinal));
+            copy.Reason.Contains("the node could not prove that progress", StringComparison.Ordinal));
     }
 
     private static SwarmView WithClaims(SwarmView view, Func<SliceFetchAnnouncement, SliceFetchAnnouncement> change) =>
