@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Backs up the database every few hours, and soon after each change that could not be recovered from peers. Also
-/// expires the notice that is shown after recovery from a damaged database.
+/// Backs up the database every six hours, and soon after any change to data that peers cannot supply again. Also
+/// expires the <c>database-rescued</c> problem, which is reported after a damaged database was replaced.
 /// </summary>
 internal sealed partial class DatabaseBackupLoop(
     NodeStore store, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
@@ -47,7 +47,7 @@ internal sealed partial class DatabaseBackupLoop(
         }
     }
 
-    /// <summary>Clears an expired database recovery notice. Returns the maximum time until the next check.</summary>
+    /// <summary>Expires the <c>database-rescued</c> problem if it is due. Returns when to call this again.</summary>
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
         if (store.Rescue is not { } rescue) return _maxInterval;

@@ -33,6 +33,6 @@ internal sealed partial class DeletionClockConfirmationLoop(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "Could not save the time remaining until scheduled deletions: {Problem}")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns to scheduled file deletions: {Problem}")]
     private partial void LogNotSaved(string problem);
 }

@@ -19,11 +19,9 @@ internal sealed class SystemdNotifier
 {
     private readonly string _socket;
 
-    /// <summary>Creates a notifier.</summary>
     /// <param name="socket">$NOTIFY_SOCKET. A leading '@' denotes Linux's abstract namespace; empty disables
     /// notifications.</param>
-    /// <param name="watchdog">How long systemd waits for <see cref="PingWatchdog"/>, or null if the watchdog is
-    /// off.</param>
+    /// <param name="watchdog">See <see cref="WatchdogTimeout"/>.</param>
     public SystemdNotifier(string socket, TimeSpan? watchdog) => (_socket, WatchdogTimeout) = (socket, watchdog);
 
     /// <summary>Creates a notifier from this process's $NOTIFY_SOCKET, $WATCHDOG_USEC and $WATCHDOG_PID.</summary>

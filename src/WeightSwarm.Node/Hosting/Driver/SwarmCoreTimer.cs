@@ -1,12 +1,14 @@
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Posts a fixed input to the protocol state machine's event loop at a requested time. The timer runs only while
-/// something is due, so an idle node sleeps. Call <see cref="Set"/> only on the event loop's thread.
+/// Wakes <see cref="SwarmCore"/> at a requested time, by posting the input given to the constructor, such as a tick.
+/// The timer runs only while something is due, so an idle node sleeps. Call <see cref="Set"/> only on the event loop's
+/// thread.
 /// </summary>
 internal sealed class SwarmCoreTimer : IAsyncDisposable
 {
@@ -23,7 +25,7 @@ internal sealed class SwarmCoreTimer : IAsyncDisposable
         _timer = clock.Time.CreateTimer(_ => OnFired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Sets the monotonic time of the next input, or <see cref="long.MaxValue"/> for never.</summary>
+    /// <summary>Sets the monotonic time at which the timer fires, or <see cref="long.MaxValue"/> for never.</summary>
     public void Set(long dueMs)
     {
         var nowMs = _clock.Now.MonotonicMs;

@@ -12,9 +12,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// The single-threaded event loop that drives the swarm core (the protocol state machine). It passes inputs to the core
-/// in order, persists the records that the core accepted, and only then executes its outputs. Nothing else accesses the
-/// core.
+/// The single-threaded event loop that drives <see cref="SwarmCore"/>, the protocol state machine. It passes inputs to
+/// it in order, persists the records that it accepted, and only then executes its outputs. Nothing else accesses the
+/// state machine.
 /// </summary>
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
@@ -119,7 +119,10 @@ internal sealed class SwarmEventLoop(
         output is CoreOutput.SaveRecordRequest save
         && save.Record.Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal;
 
-    /// <summary>Drops unchanged free-space reports (one a second) so the protocol state machine can sleep.</summary>
+    /// <summary>
+    /// Returns false for a free-space report that equals the previous one. These arrive every second and would keep the
+    /// state machine awake.
+    /// </summary>
     private bool IsChanged(CoreInput input)
     {
         if (input is not CoreInput.CapacityChanged space) return true;
@@ -132,8 +135,8 @@ internal sealed class SwarmEventLoop(
     }
 
     /// <summary>
-    /// Gives the protocol state machine a timer tick before a query, if its state is stale. Its time advances only when
-    /// it receives an input, and a new replica becomes visible only after a tick.
+    /// Ticks the state machine before a query if the answer would otherwise be stale: its clock advances only with
+    /// inputs, and it publishes newly stored replicas only on a tick.
     /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports a state folder or donations that would be lost with the container.</summary>
+/// <summary>Reports a state folder or donated folders that would be deleted with the container.</summary>
 internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedger ledger) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
@@ -26,9 +26,9 @@ internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedg
         foreach (var status in ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away))
             if (status.Donation.Path is var path && Container.ExplainNotPersistent(path) is { } reason)
                 yield return new Diagnostic(
-                    DiagnosticKinds.NotOnVolume, path, $"The donation {reason}",
-                    $"Take it back with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, which moves its copies to " +
-                    "another donation or to other nodes, and keep this container until `weightswarm donations` no " +
-                    "longer lists it");
+                    DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}",
+                    "Move its copies to another donated folder or to other nodes with `weightswarm donate 0 " +
+                    $"{ShellQuoting.Quote(path)}`. Keep this container until `weightswarm donations` no longer " +
+                    "lists the folder");
     }
 }

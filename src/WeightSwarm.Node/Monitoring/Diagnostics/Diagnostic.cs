@@ -12,7 +12,7 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
     /// <summary>When the problem was first seen, in Unix milliseconds; 0 for just now.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>The affected items, such as models, if there are several. A new one triggers a notification.</summary>
+    /// <summary>The affected models or other items. Each item that is added triggers a notification.</summary>
     public IReadOnlyList<string> Items { get; init; } = [];
 
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>

@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
 /// A kind of problem, as listed in the manual. The name is stable and in kebab-case, because programs compare it.
-/// <c>Brief</c> has at most 40 characters and can continue a sentence. The remedy puts commands in backticks.
+/// <c>Brief</c> is a lower-case clause of at most 40 characters. The remedy puts commands in backticks.
 /// </summary>
 public sealed record DiagnosticKind(string Name, Severity Severity, string Brief, string Meaning, string Remedy)
 {

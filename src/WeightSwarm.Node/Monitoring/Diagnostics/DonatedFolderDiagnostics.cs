@@ -37,8 +37,8 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
         var needed = status.UsedBytes + status.ReservedBytes + status.MetadataBacklogBytes;
         return new Diagnostic(
             DiagnosticKinds.DiskFull, path,
-            $"The donation {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
-            "metadata, which is needed to restore its models without this node",
+            $"The donated folder {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
+            "metadata, without which its models cannot be restored from the folder alone",
             needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
                 : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellQuoting.Quote(path)}`");
     }
@@ -60,7 +60,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             _ => (null, ""),
         };
         return kind is null ? null
-            : new Diagnostic(kind, path, $"The donation {path} is {condition}: {fault.Description}",
+            : new Diagnostic(kind, path, $"The donated folder {path} is {condition}: {fault.Description}",
                 SentenceFormatter.Capitalise(fault.Remedy))
             {
                 SinceMs = status.Donation.Drain?.SinceMs ?? 0,
@@ -73,7 +73,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);
         return status.VolumeFreeBytes > reserve || status.UsedBytes >= status.Donation.QuotaBytes ? null
             : new Diagnostic(
-                DiagnosticKinds.DiskFull, path, $"The donation {path} takes no new copies: its volume has " +
+                DiagnosticKinds.DiskFull, path, $"The donated folder {path} takes no new copies: its volume has " +
                 $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
                 $"Free some space there, or donate less with `weightswarm donate SIZE {ShellQuoting.Quote(path)}`");
     }

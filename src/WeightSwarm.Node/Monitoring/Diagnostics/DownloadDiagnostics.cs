@@ -15,6 +15,6 @@ internal sealed class DownloadDiagnostics(DownloadJobManager jobs, WebSeedRegist
                     $"`weightswarm jobs` lists the job; to remove it: `weightswarm jobs cancel {warning.Number}`"))),
             .. origins.Warnings.Select(warning => new Diagnostic(
                 DiagnosticKinds.OriginUnusable, warning.Origin, warning.Text,
-                "Other sources are used in the meantime")),
+                "No action is needed: the model is downloaded from other sources")),
         ]);
 }

@@ -3,11 +3,11 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
+/// <summary>Corrects a view for changes to this node's donated space that are not published yet.</summary>
 internal static class LocalCapacityRefresher
 {
     /// <summary>
-    /// Returns the network view updated with this node's current donated space. The view otherwise uses the node's
-    /// published record, which lags by minutes.
+    /// Returns the view with this node's current donated space; its published record lags by minutes.
     /// </summary>
     public static SwarmView ApplyTo(SwarmView view, DonationLedger ledger)
     {

@@ -12,7 +12,9 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
+/// <summary>
+/// Reports models that are down to one copy or none, are missing files, or have changed at their download origin.
+/// </summary>
 internal sealed class ModelDiagnostics(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     SingleCopyAcknowledgement singleCopy, Clock clock) : IDiagnosticSource
@@ -51,7 +53,7 @@ internal sealed class ModelDiagnostics(
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
             $"{names[0]} {UpstreamStatusMessages.Format(changed[0], view.Policy)}{others}",
-            "The network makes extra copies; `weightswarm health` shows the details")
+            "The network makes extra copies of such models; `weightswarm health` shows the details")
         {
             Items = names,
         };
@@ -94,8 +96,8 @@ internal sealed class ModelDiagnostics(
     }
 
     /// <summary>
-    /// Reports models served from the owner's own folders that are missing files, which only the owner can fix. A
-    /// complete model with the same name clears the problem.
+    /// Reports incomplete models that are served from the user's own files, which only the user can fix. A complete
+    /// model with the same name clears the problem.
     /// </summary>
     private static Diagnostic? CheckIncomplete(SwarmView view)
     {

@@ -41,14 +41,13 @@ internal sealed class NetworkDiagnostics(
         "Run `weightswarm setup`, which joins or creates a network and donates disk space. To only join one: " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Returns the remedy for having too few nodes.</summary>
     public static string GetInviteRemedy(SwarmView view) => SingleCopyAcknowledgement.IsAlone(view)
         ? $"{InviteRemedy}. Or, to use this machine on its own: `weightswarm acknowledge single-copy`" : InviteRemedy;
 
     /// <summary>
     /// Returns the most important network problem of a node that has joined a network; null if there is none.
     /// </summary>
-    /// <param name="view">Null if the node has joined but has not received the charter yet.</param>
+    /// <param name="view">Null if the node has joined but has not received the network rules yet.</param>
     /// <param name="now">The time of the view.</param>
     /// <param name="silentMs">How long the node has had no connection to any peer. An isolated node marks no peer as
     /// absent, because the fault may be its own.</param>
@@ -60,7 +59,7 @@ internal sealed class NetworkDiagnostics(
             return new Diagnostic(
                 DiagnosticKinds.NobodyOnline, "",
                 "This node has joined a network but has not reached any of its nodes yet",
-                (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If one already does, the") +
+                (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If a member's ports are already open, the") +
                 " addresses in the invite may be out of date: ask for a new one and run `weightswarm network join " +
                 "INVITE`");
         var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
@@ -87,12 +86,12 @@ internal sealed class NetworkDiagnostics(
         var (independentNodes, wanted) = (CountIndependent(view, ListStoringNodes(view, now)), view.Policy.Copies);
         return independentNodes > wanted ? null : new Diagnostic(
             DiagnosticKinds.NoSpareNode, "",
-            $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are enough nodes for " +
+            $"Each model should have {Plural.Format(wanted, "copy", "copies")}, and there are enough nodes for " +
             $"{independentNodes}: if one node leaves, no other can take over" +
             (view.Policy.Domains == FailureDomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
     }
 
-    /// <summary>Whether there are more independent nodes than required replicas, leaving one to spare.</summary>
+    /// <summary>Whether the network could still reach its replica target after losing one failure domain.</summary>
     public static bool HasSpareNode(SwarmView view, Instant now) =>
         CountIndependent(view, ListStoringNodes(view, now)) > view.Policy.Copies;
 

@@ -5,8 +5,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// Reports conditions that make this node's view of the network unreliable: a wrong clock, a duplicated key, overload
-/// or a mass outage.
+/// Reports conditions that make this node's view of the network unreliable: a wrong clock, another node with the same
+/// node key, overload or a mass outage.
 /// </summary>
 internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
 {
@@ -19,8 +19,8 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
-                $"{(ahead < 0 ? "ahead of" : "behind")} its peers' clocks; they ignore its copies until it is " +
-                "corrected",
+                $"{(ahead < 0 ? "ahead of" : "behind")} its peers' clocks; the peers ignore this node's copies " +
+                "until the clock is corrected",
                 $"Turn on time synchronisation{Container.OnHost}: `sudo timedatectl set-ntp true`. The node then " +
                 "recovers automatically. If this machine's clock is correct, the owners of those peers must fix " +
                 "theirs");
@@ -39,7 +39,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
         if (core.DegradedReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.MachineBusy, "", "This machine is busy, or its network is slow: copying is paused",
-                "Copying resumes automatically when conditions improve");
+                "Copying resumes automatically when the machine and its network respond normally again");
         if (core.CircuitBreakerOpen)
             yield return new Diagnostic(
                 DiagnosticKinds.ManyNodesGone, "",

@@ -23,10 +23,10 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoi
 
     internal static string SuggestPublishing(
         bool isRelayed, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
-        $"{(isRelayed ? "No action is needed. For direct transfers, publish" : "Publish")} them from the container, " +
-        $"as in -p {outside.Gossip}:{local.Gossip} -p {outside.Torrent}:{local.Torrent} " +
-        $"-p {outside.Torrent}:{local.Torrent}/udp, and forward them on the router to the host. If they have other " +
-        "numbers outside, set WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT and WEIGHTSWARM_ANNOUNCE_TORRENT_PORT to those";
+        $"{(isRelayed ? "No action is needed. For direct transfers, publish" : "Publish")} these ports from the " +
+        $"container, as in -p {outside.Gossip}:{local.Gossip} -p {outside.Torrent}:{local.Torrent} " +
+        $"-p {outside.Torrent}:{local.Torrent}/udp, and forward them on the router to the host. If the public port " +
+        "numbers differ, set WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT and WEIGHTSWARM_ANNOUNCE_TORRENT_PORT to them";
 
     internal static Diagnostic CreateRelayed(int gossip, int torrent) => new(
         DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through a relay" }, "",
@@ -39,8 +39,8 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoi
     internal static Diagnostic CreatePortsClosed(int gossip, int torrent, (int Gossip, int Torrent) local) => new(
         DiagnosticKinds.PortsClosed, "",
         $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
-        "from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
-        "closed ports while no member relays for them",
+        "from outside. Outgoing connections are enough for this node to work, but no relay is available, so it " +
+        "cannot reach other nodes whose ports are closed too",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {local.Gossip}/tcp && sudo ufw " +
         $"allow {local.Torrent}`, and forward them on the router (by UPnP or manually). They are tested again with " +
         "each new connection, and immediately after `sudo systemctl restart weightswarm`");

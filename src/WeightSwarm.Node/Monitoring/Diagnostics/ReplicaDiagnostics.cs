@@ -3,6 +3,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
+/// <summary>Reports the storage layer's <see cref="ReplicaWarnings"/> as diagnostics.</summary>
 internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedger ledger) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)

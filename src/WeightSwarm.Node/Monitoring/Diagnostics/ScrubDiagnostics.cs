@@ -18,7 +18,7 @@ internal sealed class ScrubDiagnostics(
 
     private volatile OldestReadSample? _last;
 
-    /// <summary>A cached scan of local slices: oldest last-read time (Unix ms), slice count and scan time.</summary>
+    /// <summary>The oldest scrub time (Unix ms) among <c>Slices</c> slices, as found at time <c>At</c>.</summary>
     private sealed record OldestReadSample(long OldestMs, int Slices, Instant At);
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
@@ -56,7 +56,7 @@ internal sealed class ScrubDiagnostics(
             "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
     }
 
-    /// <summary>Returns the cut-off in Unix milliseconds: a slice last read before it is overdue for a scrub.</summary>
+    /// <summary>Returns the Unix time in milliseconds since which every slice should have been scrubbed.</summary>
     private static long GetLatestMs(long periodMs, long nowMs) =>
         nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
 

@@ -1,5 +1,6 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
+/// <summary>Formats parts of diagnostic messages.</summary>
 internal static class SentenceFormatter
 {
     public static string Capitalise(string text) =>

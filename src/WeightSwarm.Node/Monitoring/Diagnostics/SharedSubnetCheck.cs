@@ -12,7 +12,7 @@ internal static class SharedSubnetCheck
 {
     private const string Command = "weightswarm network set --domains node";
 
-    /// <summary>Returns the problem if a shared subnet keeps models below their target; otherwise null.</summary>
+    /// <summary>Returns a diagnostic if a shared subnet leaves too few failure domains; otherwise null.</summary>
     public static Diagnostic? Check(SwarmView view, Instant now, bool isFounder)
     {
         if (view.Policy.Domains != FailureDomainRule.Subnet) return null;
@@ -32,7 +32,7 @@ internal static class SharedSubnetCheck
             $"in the subnet {subnet[3..]}, so they count as one location and make no copies for each other. This " +
             "happens when they connect over a VPN such as WireGuard or Tailscale, or are in one home",
             // Only a command that works on this node goes in backticks.
-            isFounder ? $"If the machines are in different places, make each one count: `{Command}`"
+            isFounder ? $"If the machines are in different places, count them separately: `{Command}`"
                 : $"If the machines are in different places, ask the network's founder to run \"{Command}\"");
     }
 

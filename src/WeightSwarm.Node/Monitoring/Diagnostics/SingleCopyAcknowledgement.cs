@@ -7,23 +7,22 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// The owner's acknowledgement that a node alone in its network has the only copy of each model. It downgrades the
-/// single-copy warnings to an informational note, and changes no count, risk level or decision. Thread-safe.
+/// Records that the owner of a one-node network accepts having a single copy of each model. This only turns the
+/// warnings about it into a note; replication and risk levels are unaffected. Thread-safe.
 /// </summary>
 internal sealed class SingleCopyAcknowledgement(
     NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
-    /// Creates the note that replaces the single-copy warnings once the owner has acknowledged them. It includes port
-    /// forwarding advice, in case an invited node is failing to connect, which this node cannot detect.
+    /// Creates the note that replaces the warnings. It advises on port forwarding, because this node cannot tell
+    /// whether an invited node is trying and failing to connect.
     /// </summary>
     public static Diagnostic CreateNote(string portAdvice) => new(
         DiagnosticKinds.SingleCopy, "",
         "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +
         "damage and loss are still reported" + (portAdvice.Length == 0 ? ""
-            : $". If someone has used an invite, their node cannot reach this one. {portAdvice}"),
-        "To report single copies as a problem again: " +
-        "`weightswarm acknowledge single-copy --undo`");
+            : $". If someone has tried to join with an invite, their node cannot reach this one. {portAdvice}"),
+        "To report single copies as a problem again: `weightswarm acknowledge single-copy --undo`");
 
     public static bool IsAlone(SwarmView view) => view.Nodes.Keys.All(node => node == view.Self);
 
@@ -34,8 +33,8 @@ internal sealed class SingleCopyAcknowledgement(
         if (view is null || !IsAlone(view))
             throw new ControlException(
                 CommandExitCode.Refused, "not-alone",
-                "this node's network has other nodes, so a model with a single copy is a problem that they can fix: " +
-                "`weightswarm doctor` shows what prevents more copies");
+                "this network has other nodes, which could hold more copies: " +
+                "`weightswarm doctor` shows why they do not");
         if (store.SingleCopy.IsSetFor(id)) return;
         store.SingleCopy.Save(id);
         // Otherwise recipients would be told that these are resolved, and a loss soon after would count as reported.
@@ -46,8 +45,8 @@ internal sealed class SingleCopyAcknowledgement(
     public void Withdraw() => store.SingleCopy.Save(null);
 
     /// <summary>
-    /// Whether the owner's acceptance of having only one copy of each model still applies. It ends permanently when
-    /// another node joins, so that it cannot hide the later loss of that node's copies.
+    /// Whether the acknowledgement still applies. It is withdrawn as soon as another node joins, so that the warnings
+    /// return if that node later leaves.
     /// </summary>
     public bool AppliesTo(SwarmView view)
     {

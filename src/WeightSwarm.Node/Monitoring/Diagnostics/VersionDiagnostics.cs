@@ -30,7 +30,7 @@ internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnostic
             .Where(version => version > mine).Order().ToList();
         return 4 * newer.Count <= others.Count ? null : new Diagnostic(
             DiagnosticKinds.OldVersion, "",
-            $"This node runs version {own}, and {Plural.Format(newer.Count, "other node")} of {others.Count} " +
+            $"This node runs version {own}, and {newer.Count} of {Plural.Format(others.Count, "other node")} " +
             $"{(newer.Count == 1 ? "runs" : "run")} a newer one, such as {newer[newer.Count / 2]}",
             Container.IsCurrent
                 ? "Create the container again from a newer image, with the same volumes; the node keeps its data"
@@ -45,6 +45,6 @@ internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnostic
         return older.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.PrivateLeaks, "",
             "This network is private, but these nodes run versions too old to support that, and announce its models " +
-            $"publicly: {string.Join(", ", older)}", "Ask their owners to upgrade");
+            $"publicly: {string.Join(", ", older)}", "Ask the owners of these nodes to upgrade WeightSwarm");
     }
 }

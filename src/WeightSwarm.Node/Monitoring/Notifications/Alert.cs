@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal sealed record Alert(Diagnostic Diagnostic, string About)
 {
-    /// <summary>The identity of the alert across checks.</summary>
+    /// <summary>Identifies the alert from one run of the diagnostics to the next.</summary>
     public (string Name, string About) Key => (Diagnostic.Kind.Name, About);
 
     /// <summary>
@@ -18,8 +18,8 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     public string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
 
     /// <summary>
-    /// Returns the distinct alerts that need the owner's attention, most severe first. Informational diagnostics are
-    /// omitted unless they list items.
+    /// Returns the distinct alerts for diagnostics, in the same order. A note becomes an alert only if it has
+    /// <see cref="Diagnostic.Items"/>.
     /// </summary>
     public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [

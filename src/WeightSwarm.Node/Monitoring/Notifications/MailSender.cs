@@ -8,7 +8,7 @@ internal static class MailSender
 {
     private const string Host = "127.0.0.1";
 
-    /// <summary>Submits one message. A null sender stands for weightswarm@ and the host name.</summary>
+    /// <summary>Submits one message. The sender defaults to weightswarm@HOSTNAME.</summary>
     public static async Task<NotificationDeliveryResult> SendAsync(
         string? sender, string to, Notification notice, int port, CancellationToken cancellation)
     {

@@ -52,7 +52,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         return string.Join("; ", parts);
     }
 
-    /// <summary>Formats alert kinds as a short list, such as "disk full, donation away and 2 more".</summary>
+    /// <summary>Formats problem names as a short list, with spaces in place of hyphens.</summary>
     private static string FormatNames(IEnumerable<string> kinds) =>
         SentenceFormatter.JoinFirst([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
 

@@ -24,7 +24,6 @@ internal static class NotificationCommandRunner
             ? $"{program} is a shell and would run the message as commands: specify your own script" : null;
     }
 
-    /// <summary>Runs the program and waits for it to exit.</summary>
     public static async Task<NotificationDeliveryResult> RunAsync(
         string program, Notification notice, CancellationToken cancellation)
     {

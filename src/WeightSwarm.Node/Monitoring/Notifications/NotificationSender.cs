@@ -12,7 +12,7 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
 
     private readonly WebhookCaller _webhooks = new(options);
 
-    /// <summary>Returns null if this daemon can use the receiver; otherwise the reason.</summary>
+    /// <summary>Returns why this daemon cannot run the command or call the webhook; null if it can.</summary>
     public string? GetFault(NotificationRecipient receiver) => receiver.Kind switch
     {
         NotificationChannel.Command => NotificationCommandRunner.GetFault(receiver.Address),

@@ -49,7 +49,7 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
             if (response.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest)
                 return new NotificationDeliveryResult(
                     false, $"{status}: the server redirects to {response.Headers.Location}, and redirects are not " +
-                    "followed: add that address instead, if it is yours");
+                    "followed: if that address is yours, use it as the webhook instead");
             return new NotificationDeliveryResult(
                 response.IsSuccessStatusCode, status + await ReadBodyStartAsync(response, cancellation));
         }

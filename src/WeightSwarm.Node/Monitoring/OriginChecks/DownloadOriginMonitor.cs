@@ -14,8 +14,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>
-/// Checks whether this node's models can still be downloaded from their original URLs, and gossips the results. Sends
-/// one report per interval of the replication planner, because some daemon versions relay no more than that.
+/// Checks whether this node's models can still be downloaded from their origins, and gossips the results. Sends at most
+/// one report per planning interval, because some daemon versions do not relay them any faster.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
     SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,

@@ -47,7 +47,7 @@ internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
             }
             return verifier.BadPiece is null
                 ? null : new WebSeedError(
-                    WebSeedErrorKind.WrongBytes, "the server returned different data");
+                    WebSeedErrorKind.WrongBytes, "the server's data does not match the model's hashes");
         }
     }
 }

@@ -12,7 +12,10 @@ namespace WeightSwarm.Node.Monitoring.OriginChecks;
 /// <summary>Checks, without an access token, what Hugging Face currently serves under a model's name.</summary>
 internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock clock)
 {
-    /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
+    /// <summary>
+    /// Returns whether the model is unchanged on Hugging Face, or else the most serious difference: for example gone,
+    /// gated, replaced, relicensed or renamed.
+    /// </summary>
     public async Task<UpstreamProbeResult> ProbeAsync(
         HuggingFaceRevisionLocation place, ModelReplicationSnapshot model, ValidatedModelMetadata content,
         CancellationToken cancellation)
@@ -49,8 +52,8 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     }
 
     /// <summary>
-    /// Compares the catalogued model, under its original name, with the current head of its branch on Hugging
-    /// Face. <paramref name="preserved"/> is the preserved commit, or null if Hugging Face no longer has it.
+    /// Compares a catalogued model's weights, licence and repository name with the head of its branch.
+    /// <paramref name="preserved"/> is the commit that was catalogued, or null if Hugging Face no longer has it.
     /// </summary>
     internal static UpstreamProbeResult Compare(
         string name, string licence, IEnumerable<ManifestFile> files, HuggingFaceModel? preserved,
@@ -107,7 +110,10 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     private static string GetLicence(HuggingFaceModel model) => model.Licences.IsEmpty ? ""
         : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
 
-    /// <summary>Reads the branch, tag or old commit that the model was added from, or main if that is gone.</summary>
+    /// <summary>
+    /// Reads the repository at the revision that the model was added from: a branch, a tag, or a commit that was not
+    /// the latest. Falls back to main.
+    /// </summary>
     private async Task<HuggingFaceModel> ReadBranchAsync(
         HuggingFaceRevisionLocation place, Entry entry, CancellationToken cancellation)
     {
