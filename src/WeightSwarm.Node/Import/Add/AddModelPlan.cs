@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>
 /// The resolved inputs of one <c>add</c> command: the user's options, with defaults from the model folder's metadata.
 /// </summary>
-/// <param name="Name">ORG/MODEL. Null if neither the owner nor the folder gives one; the folder can then only join a
-/// catalogued model.</param>
+/// <param name="Name">ORG/MODEL. Null if neither the user nor the folder gives one; the files must then match a model
+/// that is already catalogued.</param>
 /// <param name="Revision">Empty if it is to be derived from the content.</param>
 /// <param name="Licence">SPDX identifier; empty if neither the owner nor the model card gives one.</param>
 /// <param name="Scan">A complete scan of the model's files.</param>
@@ -43,7 +43,7 @@ internal sealed record AddModelPlan(
         _ = ParseLicence(request.Licence);
         if (request.Revision.Length > 0 &&
             ModelName.ValidateRevision(request.Revision) is { } bad) throw ControlException.Usage("bad-revision", bad);
-        _ = CreateFileChoice(request);
+        _ = CreateFilter(request);
     }
 
     /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
@@ -53,14 +53,14 @@ internal sealed record AddModelPlan(
         var sources = ModelLocation.FindAll(request.Path, request.Revision);
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
-        var choice = CreateFileChoice(request);
-        var scan = ModelFolderScanner.Run(source.Path, choice, cancellation);
+        var filter = CreateFilter(request);
+        var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
         var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileNotes.WarnOfKeptSecrets(scan));
-        // The daemon's own downloads are in a donation, and were verified when they finished.
+        // The daemon's own downloads are in a donated folder, and were verified when they finished.
         if (request.Donation is null) notes.AddRange(PartialReplicaImportGuard.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
@@ -75,7 +75,7 @@ internal sealed record AddModelPlan(
             Aliases = request.HubModel?.Aliases ?? (extent == GitCommitFileCoverage.Unknown
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
-            Choice = choice,
+            Choice = filter,
             CardProblem = card?.Reason ?? "",
             PartialName = source.Name,
         };
@@ -89,8 +89,7 @@ internal sealed record AddModelPlan(
         PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
             : $"'{Path}' gives only the name '{PartialName}', without an organisation: give the full name with " +
-                "--name " +
-                $"ORG/{PartialName}");
+                $"--name ORG/{PartialName}");
 
     /// <summary>Splits a request into one request per model at its path.</summary>
     /// <exception cref="ControlException">The revision is ambiguous.</exception>
@@ -138,7 +137,7 @@ internal sealed record AddModelPlan(
     public static bool IsSameLicence(string left, string right) =>
         left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
-    private static ModelFileFilter CreateFileChoice(AddModelRequest request)
+    private static ModelFileFilter CreateFilter(AddModelRequest request)
     {
         try
         {

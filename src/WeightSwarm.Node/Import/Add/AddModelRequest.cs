@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>The arguments of an <c>add</c>.</summary>
 /// <param name="Path">Absolute path of a folder or a single file.</param>
 /// <param name="Name">ORG/MODEL; empty to derive it from the folder.</param>
-/// <param name="Licence">Any common spelling; empty to use the model card's. Without either, the folder can only join a
-/// catalogued model.</param>
+/// <param name="Licence">Any common spelling; empty to use the model card's. Without either, the files must match a
+/// model that is already catalogued.</param>
 /// <param name="Revision">Empty to derive it from the content.</param>
 /// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
 /// <param name="Force">Whether to accept structurally broken weight files.</param>
@@ -27,23 +27,19 @@ internal sealed record AddModelRequest(
     public UnixUser? Caller { get; init; }
 
     /// <summary>
-    /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
-    /// If unknown, it is detected from the folder.
+    /// How much of the Git commit was downloaded: all files or a selection. If unknown, it is detected from the folder.
     /// </summary>
     public GitCommitFileCoverage Extent { get; init; }
 
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     public HuggingFaceModel? HubModel { get; init; }
 
-    /// <summary>
-    /// Description of where a new model came from; empty means Hugging Face or a compatible server, under the model's
-    /// name.
-    /// </summary>
+    /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>
-    /// Id of the donated storage that the folder was downloaded into; the folder is then moved to its model directory.
-    /// Null if the files belong to the user and are seeded in place.
+    /// The id of the donated folder that <see cref="Path"/> was downloaded into; the files are moved to their final
+    /// place there. Null for the user's own files, which are seeded in place.
     /// </summary>
     public Guid? Donation { get; init; }
 

@@ -16,8 +16,6 @@ internal sealed record AddModelResult(
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }
 
-    /// <summary>
-    /// Whether the model still needs approval by a node that is allowed to add models to the catalogue.
-    /// </summary>
+    /// <summary>Whether the model still awaits a curator's approval.</summary>
     public bool Proposed { get; init; }
 }

@@ -33,9 +33,9 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         cancellation);
 
     /// <summary>
-    /// Drops the candidate catalogue entries that merely contain a different selection of files from the same Git
-    /// commit. That is assumed if the folder has a file that the entry lacks, and all files in common match in size.
-    /// The folder is then not a damaged copy, so it may be added separately.
+    /// Drops the named candidates that are another subset of the same Git commit: the folder has a file that the entry
+    /// lacks, and the files in both have equal sizes. The folder is not a damaged copy of such an entry, so it may be
+    /// added separately.
     /// </summary>
     public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -107,8 +107,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     public async Task<(ValidatedModelMetadata? Content, string Problem)> GetContentAsync(
         Entry entry, CancellationToken cancellation)
     {
-        IReadOnlyList<NodeId> holders =
-            await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         return await contents.GetAsync(entry, holders, cancellation);
     }
 
@@ -139,11 +138,11 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     {
         if (named.IsEmpty) return CreateNoLicenceError(request.Name, cardProblem);
         var difference = await DescribeClosestAsync(named, differences, cancellation)
-            ?? $"{request.Name}, whose file list is not available from any reachable node";
+            ?? $"{request.Name} (no reachable node has its file list)";
         return new ControlException(
             CommandExitCode.VerificationFailed, "differs",
-            $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy of " +
-            $"that model (or add them as another --revision, with its --licence)");
+            $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy, " +
+            "or add them as a new revision with --revision and --licence");
     }
 
     public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(

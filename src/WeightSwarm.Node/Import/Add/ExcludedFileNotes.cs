@@ -9,7 +9,10 @@ internal static class ExcludedFileNotes
 {
     private const int MaxListed = 6, MaxSecretsListed = 30;
 
-    /// <summary>Returns up to three lines: a warning about secrets, the excluded files, and the junk files.</summary>
+    /// <summary>
+    /// Returns one line for each reason for leaving files out: they look like keys or tokens, they match
+    /// <c>--exclude</c>, or they are skipped by default.
+    /// </summary>
     public static IEnumerable<string> Format(IReadOnlyCollection<SkippedPath> leftOut)
     {
         var secrets = leftOut.Where(item => item.Kind == FileSkipReason.Secret).ToList();
@@ -40,7 +43,7 @@ internal static class ExcludedFileNotes
             .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
         if (secrets.Count > 0)
             yield return "warning: kept files that appear to contain secrets, because the model needs them and " +
-                "the hub has already published them: " +
+                "Hugging Face has already published them: " +
                 $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
     }
 

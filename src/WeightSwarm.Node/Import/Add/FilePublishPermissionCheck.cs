@@ -39,7 +39,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
                 && !donations.Exists(donation => IsBelow(real, ModelLocation.Resolve(donation))))
                 throw CreateRejection(
                     "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
-                    "move it elsewhere if it is yours");
+                    "move the file elsewhere if it is part of your model");
             if (caller is not null && caller.Id != FileOwner.CurrentUserId && !MayRead(caller, real, searchable))
                 throw CreateRejection(
                     "not-yours", file, real, $"is not readable by user {caller.Id}, who ran the command",

@@ -98,9 +98,8 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Throws if a snapshot (one commit's files) in a Hugging Face cache may lack a file. The only sign of that is an
-    /// unfinished download that may belong to the snapshot; files from later downloads are ignored. Does nothing if the
-    /// path is not a snapshot folder.
+    /// Throws if the cache has an unfinished download that may belong to the snapshot folder <paramref name="path"/>.
+    /// That is the only sign that a snapshot is missing a file.
     /// </summary>
     public static void CheckComplete(string path)
     {

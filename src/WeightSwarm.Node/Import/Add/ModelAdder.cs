@@ -16,9 +16,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Hashes a user's model files and seeds them in place; the BitTorrent engine does not rehash them. Files that match a
-/// catalogued model become a replica of it. Otherwise a new catalogue entry is published, or submitted for approval if
-/// this node may not add models.
+/// Adds a model folder to the network: scans and hashes it, compares it with the catalogue, and passes it to
+/// <see cref="ModelPublisher"/>. Files that match a catalogued model become a replica of it; others become a new model.
+/// The torrent engine does not hash them again.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
@@ -30,9 +30,9 @@ internal sealed class ModelAdder(
     private readonly ModelPublisher _publisher =
         new(network, inbox, store, replica, contents, keys, catalogue, proposals, clock);
 
-    /// <summary>Adds a model. The result is durable on return.</summary>
-    /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
-    /// changed.</exception>
+    /// <summary>Adds a model. All changes are on disk on return.</summary>
+    /// <exception cref="ControlException">The input is invalid, or this node is not allowed to catalogue the model;
+    /// nothing was changed.</exception>
     public async Task<AddModelResult> AddAsync(
         AddModelRequest request, IProgress<FileHashProgress> progress, Action<string> phase,
         CancellationToken cancellation)
@@ -78,15 +78,14 @@ internal sealed class ModelAdder(
         AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
-        // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
+        // A download was verified against its server, so it cannot be a damaged copy of a catalogued entry.
         if (request.Extent != GitCommitFileCoverage.Unknown) return candidates with { Named = [] };
         return plan.Extent == GitCommitFileCoverage.Unknown
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
     /// <summary>
-    /// Checks whether the folder matches a catalogued model once normally ignored files are included. If so, seeds the
-    /// folder as that model; otherwise returns null.
+    /// Seeds the folder as a catalogued model that it matches once skipped files are included; null if there is none.
     /// </summary>
     private async Task<AddModelResult?> TryJoinWithSpareFilesAsync(PendingModelAdd add, CancellationToken cancellation)
     {
@@ -99,9 +98,7 @@ internal sealed class ModelAdder(
         return CreateExistingResult(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
     }
 
-    /// <summary>
-    /// Checks, before hashing, that a folder that matches no catalogued model may be added as a new one. Throws if not.
-    /// </summary>
+    /// <summary>Throws if the folder cannot become a new model. Runs before hashing, which can take hours.</summary>
     private async Task CheckNewModelAsync(
         PendingModelAdd add, bool mayAdd, CatalogueSigningKey? key, CancellationToken cancellation)
     {
@@ -117,7 +114,7 @@ internal sealed class ModelAdder(
         PendingModelAdd add, CancellationToken cancellation)
     {
         var (request, scan) = (add.Request, add.Scan);
-        // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
+        // Nobody else writes to a donated folder, and the torrent engine may have a hard-linked file open.
         if (request.Donation is null) WriteInProgressCheck.CheckWriters(scan);
         add.Phase("inspecting");
         var force = request.Force || !add.Candidates.SameSize.IsEmpty;
@@ -194,11 +191,9 @@ internal sealed class ModelAdder(
     }
 
     /// <summary>
-    /// Checks, before downloading a new model, that it has a licence. If this node needs approval to add the model,
-    /// also checks that it does not have too many models awaiting approval.
+    /// Checks before a download that the new model has a licence, and that this node may catalogue or propose it.
     /// </summary>
-    /// <exception cref="ControlException">There is no network or no licence, or the proposal limit is
-    /// reached.</exception>
+    /// <exception cref="ControlException">There is no network or licence, or too many proposals are open.</exception>
     internal async Task CheckNewAsync(
         ModelName name, string licence, string licenceProblem, CancellationToken cancellation)
     {

@@ -3,13 +3,12 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
+/// <summary>Finds and reads a model's card (README.md).</summary>
 internal static class ModelCardReader
 {
     private const string Name = "README.md";
 
-    /// <summary>
-    /// Returns the path of a folder's model card (README.md, in any letter case), or null if it has none.
-    /// </summary>
+    /// <summary>Returns the path of a folder's README.md, in any letter case; null if it has none.</summary>
     public static string? Find(string folder)
     {
         try

@@ -9,9 +9,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelLocation(string Path, string Name, string Commit)
 {
-    /// <summary>
-    /// Whether the commit was selected from those in a Hugging Face cache, because the path did not name one.
-    /// </summary>
+    /// <summary>Whether the path named no commit, so one was chosen from the Hugging Face cache.</summary>
     public bool IsChosen { get; init; }
 
     /// <summary>

@@ -60,9 +60,9 @@ internal sealed class ModelPublisher(
         entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
-                .Select(other => $"the former name {other} is ignored: this node may not add models by that name"));
+                .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
         if (extent == GitCommitFileCoverage.Unconfirmed)
-            notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
+            notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
@@ -96,8 +96,7 @@ internal sealed class ModelPublisher(
             : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
     /// <summary>
-    /// Adds a new model to the catalogue, or submits it for approval if there is no signing key. Starts seeding first,
-    /// so that no node looks for data that is not yet available.
+    /// Starts seeding before it catalogues or proposes the model, so that no node looks for data that is not there yet.
     /// </summary>
     private async Task CatalogueAsync(
         CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,

@@ -8,14 +8,14 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Prevents files in donated storage from being added as a model. They may be partial replicas: names, sizes and
-/// headers look right, but most bytes are zeros, and whole files can be absent.
+/// Keeps files from a donated folder from being added as a model. They may hold only some slices: names, sizes and
+/// headers look right, but the other bytes are zeros, and whole files can be absent.
 /// </summary>
 internal static class PartialReplicaImportGuard
 {
     /// <summary>
-    /// Throws if the scanned files come from donated storage. Unless forced, also throws if they look like a copy of
-    /// such files. A sparse file that otherwise looks normal only causes a warning.
+    /// Throws if the files are in a donated folder or, unless forced, look as if they were copied from one. Returns a
+    /// warning for any other sparse file, because its holes may be missing data.
     /// </summary>
     public static IEnumerable<string> Run(FolderScanResult scan, bool force)
     {
@@ -24,7 +24,7 @@ internal static class PartialReplicaImportGuard
             throw new ControlException(
                 CommandExitCode.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
-                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellQuoting.Quote(donated))}");
+                $"Restore the model with {FormatCommand(ShellQuoting.Quote(donated))}, then add DIR");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonatedFolderStructure.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
@@ -63,7 +63,7 @@ internal static class PartialReplicaImportGuard
 
     private static ControlException CreateSuspectError(string path) => new(
         CommandExitCode.Refused, "donated-files",
-        $"'{path}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
+        $"'{path}' looks like an incomplete file copied from a donated folder. Restore the " +
         $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
 
     private static string FormatCommand(string disk) => $"`weightswarm restore MODEL DIR --from {disk}`";
@@ -84,7 +84,7 @@ internal static class PartialReplicaImportGuard
         if (folder == DonatedFolderStructure.GetModelsFolder(parent)
             && File.Exists(DonatedFolderMarkerFile.GetPath(parent)))
             return folder;
-        // A copy of an old donation has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
+        // A copy of an old donated folder has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
         return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;
     }
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Finds the related models, such as a base model, named in a folder's model card and configuration.</summary>
 internal static class RelatedModelsScanner
 {
-    /// <summary>Reads the related models of a scanned model, skipping unreadable files.</summary>
+    /// <summary>Returns the other models that a scanned model names. Skips unreadable files.</summary>
     public static RelatedModels Read(FolderScanResult scan, string name)
     {
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
@@ -26,8 +26,8 @@ internal static class RelatedModelsScanner
         var reader = new RelatedModelsReader("", files.Keys);
         foreach (var path in reader.ConfigPaths)
             if (!reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
-                yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and other " +
-                    "models that it needs may go unnoticed";
+                yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and any " +
+                    "other models that it needs cannot be read from that file";
     }
 
     private static void ReadHeader(RelatedModelsReader reader, ScannedFile file)
@@ -45,6 +45,6 @@ internal static class RelatedModelsScanner
         }
     }
 
-    public static ModelInspectionResult AddTo(ModelInspectionResult facts, FolderScanResult scan, string name) =>
-        facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
+    public static ModelInspectionResult AddTo(ModelInspectionResult inspection, FolderScanResult scan, string name) =>
+        inspection with { Facts = inspection.Facts with { Related = Read(scan, name) } };
 }

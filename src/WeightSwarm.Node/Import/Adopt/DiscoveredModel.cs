@@ -16,10 +16,7 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <param name="Path">Absolute path.</param>
 public sealed record ToolCacheFolder(string Tool, string Path)
 {
-    /// <summary>
-    /// The resolved path of LM Studio's model folder. Empty unless it is the same as this folder, or one contains the
-    /// other.
-    /// </summary>
+    /// <summary>LM Studio's model folder, with links resolved, if it overlaps this folder; otherwise empty.</summary>
     internal string LmStudioRoot { get; init; } = "";
 }
 
@@ -40,7 +37,7 @@ public sealed record DiscoveredModel
     /// <summary>The licence as an SPDX identifier; empty if unknown.</summary>
     public string Licence { get; init; } = "";
 
-    /// <summary>Description of where the model came from; empty if it came from Hugging Face under this name.</summary>
+    /// <summary>The model's full name in Ollama; empty if it was not found there.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>

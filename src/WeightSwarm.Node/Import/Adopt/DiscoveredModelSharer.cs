@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class DiscoveredModelSharer(
-    ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelSharer parts, NodeStore store, StateFolder state,
+    ModelAdder adder, LocalModelCatalogueMatcher matcher, PartialModelSharer parts, NodeStore store, StateFolder state,
     SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
@@ -42,8 +42,8 @@ internal sealed class DiscoveredModelSharer(
         DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
         Action<string> phase, CancellationToken cancellation)
     {
-        var coverage = await survey.FindBestCoverageAsync(model, cancellation);
-        if (coverage is not null && await survey.IsHeldAsync(coverage.Entry, cancellation))
+        var coverage = await matcher.FindBestCoverageAsync(model, cancellation);
+        if (coverage is not null && await matcher.IsHeldAsync(coverage.Entry, cancellation))
             return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
         if (coverage is { IsComplete: false })
             return await parts.AdoptAsync(
@@ -70,7 +70,7 @@ internal sealed class DiscoveredModelSharer(
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;
         // Ollama's revision names the weights only, and a tag can get another template for the same weights.
-        if (coverage is null && model.Source.Length > 0 && await survey.HasDifferentFilesAsync(model, cancellation))
+        if (coverage is null && model.Source.Length > 0 && await matcher.HasDifferentFilesAsync(model, cancellation))
             revision += $"-{ComputeRevisionSuffix(model)}";
         var request = new AddModelRequest("", model.Name, licence, revision, 0)
         {
@@ -86,7 +86,7 @@ internal sealed class DiscoveredModelSharer(
         Hash256.Compute(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256))))
             .ToString()[..8];
 
-    /// <summary>Whether the local layout matches the catalogue's, so the folder can be shared directly.</summary>
+    /// <summary>Whether the folder has exactly the catalogued files at their paths, so it needs no links.</summary>
     private static bool MatchesCataloguedLayout(LocallyAvailableModelFiles coverage, DiscoveredModel model) =>
         model.IsPlain
         && coverage.Entry.Files == model.Files.Length && coverage.Files.All(file => file.Key == file.Value.Path);

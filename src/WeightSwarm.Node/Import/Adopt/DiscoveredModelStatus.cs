@@ -10,9 +10,7 @@ internal enum SharingStatus
     Few,
     Safe,
     Shared,
-    /// <summary>
-    /// This node offers the model, but no one authorised to add models to the catalogue has accepted it.
-    /// </summary>
+    /// <summary>This node has proposed the model for the catalogue, but no curator has accepted it.</summary>
     Proposed,
     /// <summary>The model is in the catalogue, but this node does not track its replicas. Other nodes do.</summary>
     Unknown,
@@ -21,7 +19,7 @@ internal enum SharingStatus
 /// <summary>The replication status in the network of one model found on this machine.</summary>
 /// <param name="Sharing">The overall status.</param>
 /// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
-/// <param name="Copies">Counted replicas of the least replicated slice.</param>
+/// <param name="Copies">Replicas of the least replicated slice that count towards the target.</param>
 /// <param name="Target">Target number of replicas.</param>
 /// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
 /// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>

@@ -14,8 +14,9 @@ namespace WeightSwarm.Node.Import.Adopt;
 internal sealed record ModelPrivacyResult(string PrivateReason = "", string Licence = "");
 
 /// <summary>
-/// Finds the models known not to be public: those from a private network that this node used to belong to, and private
-/// or gated Hugging Face repositories. Also fetches the licence of a commit that was cached without its model card.
+/// Finds the local models that are known not to be public: those from a private WeightSwarm network that this node
+/// belonged to, and private or gated Hugging Face repositories. The same Hugging Face query supplies the licence of a
+/// model whose local files name none.
 /// </summary>
 internal sealed class KnownPrivateModelCheck(
     NodeStore store, DaemonOptions options, WebSeedRegistry origins, HttpServerPorts web, Clock clock)
@@ -24,8 +25,9 @@ internal sealed class KnownPrivateModelCheck(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Checks whether each model is private; null models are skipped. Without an access token, Hugging Face reports
-    /// private and deleted repositories alike, so it is then queried only to look up missing licences.
+    /// Checks whether each model is private; null models are skipped. Without an access token, only the models that
+    /// need a licence are looked up, because Hugging Face then does not distinguish private repositories from deleted
+    /// ones.
     /// </summary>
     public async Task<ModelPrivacyResult[]> CheckAsync(
         IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,

@@ -71,7 +71,9 @@ internal static class LlamaCppCacheReader
         };
     }
 
-    /// <summary>Recovers the model and file name, which ORG_MODEL_FILE alone leaves ambiguous.</summary>
+    /// <summary>
+    /// Recovers a cached file's model and original name. Its name in the cache joins them with '_', which is ambiguous.
+    /// </summary>
     private static ModelAndFileName ResolveName(string path, Dictionary<string, ModelAndFileName> listed)
     {
         var flat = Path.GetFileName(path);

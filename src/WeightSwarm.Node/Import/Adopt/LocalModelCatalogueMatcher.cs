@@ -47,7 +47,9 @@ internal sealed class LocalModelCatalogueMatcher(
     public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
 
-    /// <summary>Whether a catalogued model has the same name and revision but is known to have other files.</summary>
+    /// <summary>
+    /// Whether a catalogue entry with this model's name and revision is known to lack one of its files.
+    /// </summary>
     public async Task<bool> HasDifferentFilesAsync(DiscoveredModel model, CancellationToken cancellation)
     {
         foreach (var listed in await ListAsync(cancellation))

@@ -7,7 +7,9 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Reads a model stored in a folder under its real file names, selecting files as `add` would.</summary>
+/// <summary>
+/// Reads a model in an ordinary folder or a Hugging Face snapshot, selecting files as <c>add</c> would.
+/// </summary>
 internal static class ModelFolderReader
 {
     // Hugging Face keeps files of up to 10 MB in git, and a cache knows no SHA-256 for those.
@@ -30,7 +32,7 @@ internal static class ModelFolderReader
             if (ListBrokenLinks(path) is { Length: > 0 } broken)
                 return found with { Missing = broken, HasWeights = true };
             var plan = AddModelPlan.Create(new AddModelRequest(path, "", "", "", 0), cancellation);
-            var facts = ModelInspector.Inspect(plan.Scan, cancellation);
+            var inspection = ModelInspector.Inspect(plan.Scan, cancellation);
             return found with
             {
                 Revision = plan.Revision,
@@ -39,10 +41,10 @@ internal static class ModelFolderReader
                 Licence = plan.Licence,
                 Files = ListFiles(plan.Scan, source.Commit),
                 Missing =
-                    [.. facts.MissingShards.Union(
+                    [.. inspection.MissingShards.Union(
                         HuggingFaceCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
-                HasWeights = facts.Facts.ShardsExpected > 0,
-                Problem = facts.Errors.IsEmpty ? "" : $"broken: {facts.Errors[0]}",
+                HasWeights = inspection.Facts.ShardsExpected > 0,
+                Problem = inspection.Errors.IsEmpty ? "" : $"broken: {inspection.Errors[0]}",
             };
 
             string DescribeUnfinished(string unfinished) =>

@@ -54,10 +54,10 @@ internal static class OllamaCacheReader
             ? found with { PrivateReason = "appears to have been made with 'ollama create'" }
             : found with
             {
-                PrivateReason = name.IsPublic ? "" : $"comes from the registry {host}",
+                PrivateReason = name.IsPublic ? "" : $"comes from the registry {host}, which may be private",
                 OllamaSetup = ReadSetup(name, layers, folder),
             };
-        // Ollama generates the other layers; only the hub's files are the same for everyone.
+        // Ollama generates the other layers; only Hugging Face's files are the same for everyone.
         if (!name.IsInDefaultRegistry)
             layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
         var files = layers.Select(layer => new DiscoveredModelFile(
@@ -138,7 +138,7 @@ internal static class OllamaCacheReader
     private static string GuessHubFileName(OllamaModelName name) =>
         name.Tag == OllamaModelName.DefaultTag ? $"{name.Stem}.gguf" : $"{name.Stem}-{name.Tag}.gguf";
 
-    /// <summary>Numbers the files when several layers have the same kind, such as two licences.</summary>
+    /// <summary>Adds a number to each repeated file name, so that a second LICENSE becomes LICENSE-2.</summary>
     private static IEnumerable<DiscoveredModelFile> MakePathsUnique(List<DiscoveredModelFile> files)
     {
         var paths = new PathCollisionDetector();

@@ -39,8 +39,8 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
             ? new OllamaModelName(host, space, model, tag) : null;
 
     /// <summary>
-    /// Returns the name under which Ollama pulls a GGUF file of the Hugging Face model ORG/MODEL. The tag is the file
-    /// name without the model's name.
+    /// Returns Ollama's name for a GGUF file of a Hugging Face model: Tiny-Q4_K_M.gguf of org/Tiny-GGUF gives
+    /// hf.co/org/Tiny-GGUF:Q4_K_M.
     /// </summary>
     public static OllamaModelName FromHubFile(string model, string file)
     {

@@ -19,8 +19,8 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
     private const int MaxListed = 3;
 
     /// <summary>
-    /// Hashes the local files at <paramref name="path"/> and shares the model slices they contain. The result is on
-    /// disk when the call returns; if cancelled, nothing is shared.
+    /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
+    /// cancelled, nothing is shared. <paramref name="path"/> is used only in error messages.
     /// </summary>
     /// <exception cref="ControlException">There is no complete slice, or a file does not match the
     /// manifest.</exception>
@@ -32,10 +32,9 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
         if (coverage.GetSlices().IsEmpty)
             throw new ControlException(
                 CommandExitCode.Incomplete, "less-than-a-slice",
-                $"the local files of {entry.Model} do not cover any of its {entry.Slices} parts, so they cannot be " +
-                $"shared: `weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
-                $"downloads the " +
-                "rest");
+                $"{entry.Model} is shared in {entry.Slices} parts, and the local files contain no complete part: " +
+                $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
+                "downloads the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
                 CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in a local donated folder");
@@ -50,8 +49,7 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
                 throw new ControlException(
                     CommandExitCode.VerificationFailed, "differs",
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
-                    $"{entry.Model}: " +
-                    "download it again");
+                    $"{entry.Model}: download it again");
             await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.InPlace)], slices);
             return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
         }
@@ -91,7 +89,7 @@ internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore sto
             file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))
             .Select(file => file.Path).ToList();
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
-        return $"{slices.Count} of its {coverage.Entry.Slices} parts are shared; missing here: "
+        return $"{slices.Count} of the model's {coverage.Entry.Slices} parts are shared; this node lacks "
             + string.Join(", ", missing.Take(MaxListed)) + more;
     }
 }

@@ -2,7 +2,10 @@ using WeightSwarm.Node.Import.Add;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Recognises folders that were made or changed on this machine, or that come from a private server.</summary>
+/// <summary>
+/// Recognises models that may be the user's unpublished work, which <c>adopt</c> shares only when they are named: those
+/// trained or changed on this machine, or cloned from an unknown server.
+/// </summary>
 internal static class PrivateModelDetector
 {
     private static readonly string[] _publicHosts = ["huggingface.co", "hf.co", "modelscope.cn", "hf-mirror.com"];

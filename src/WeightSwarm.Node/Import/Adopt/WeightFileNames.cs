@@ -1,5 +1,6 @@
 namespace WeightSwarm.Node.Import.Adopt;
 
+/// <summary>Recognises weight files by name.</summary>
 internal static class WeightFileNames
 {
     private static readonly string[] _extensions =

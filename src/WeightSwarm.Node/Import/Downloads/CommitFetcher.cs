@@ -8,12 +8,12 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches a model's git commit from the server that served its files, under the download's restrictions: the same
-/// addresses and proxy are used, and the access token is sent to no other server.
+/// Fetches a model's Git commit from the server that served its files. Uses the download's allowed addresses and proxy,
+/// and sends the access token to no other server.
 /// </summary>
 internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origins, Clock clock)
 {
-    // The model is already downloaded, so a hub that keeps failing costs only the proof.
+    // The model is already downloaded, so giving up loses only the commit proof.
     private const int MaxAttempts = 4;
 
     // With the delay doubling up to a minute, these attempts outlast a rate limit window of five minutes.
@@ -33,7 +33,7 @@ internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origi
     /// afterwards.
     /// </summary>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
-    /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
+    /// <exception cref="IOException">A disk error occurred, or the server's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(
         HubConnectionInfo access, string model, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)

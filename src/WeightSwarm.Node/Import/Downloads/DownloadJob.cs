@@ -26,7 +26,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     /// <summary>Completes when the job succeeds, or fails with the reason.</summary>
     public Task Done => _done.Task;
 
-    /// <summary>The model that a download has added; null until then.</summary>
+    /// <summary>The result of adding the downloaded model to the network; null until then.</summary>
     public AddModelResult? Added { get; set; }
 
     /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
@@ -40,12 +40,12 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     /// </summary>
     public HubConnectionInfo Access => _access;
 
-    /// <summary>Cancelled when <see cref="Access"/> is replaced. Read before that property to avoid a race.</summary>
+    /// <summary>Cancelled when <see cref="Access"/> is replaced. Read it first, or a change may be missed.</summary>
     public CancellationToken AccessChanged => _accessChanged.Token;
 
     public bool NeedsToken { get; set; }
 
-    /// <summary>Whether the hub rejected the access token and served the files without it.</summary>
+    /// <summary>Whether the server rejected the access token and served the files without it.</summary>
     public bool IsTokenRejected { get; set; }
 
     /// <summary>
@@ -54,7 +54,9 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     /// </summary>
     public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
 
-    /// <summary>Replaces <see cref="Access"/>. Calls must not overlap.</summary>
+    /// <summary>
+    /// Switches to another server, token or proxy, and signals <see cref="AccessChanged"/>. Not thread-safe.
+    /// </summary>
     public void SetAccess(HubConnectionInfo replacement)
     {
         var earlier = _accessChanged;
@@ -72,7 +74,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
         _ = _done.Task.Exception;
     }
 
-    /// <summary>The error to record for a cancelled job; null if the owner cancelled it.</summary>
+    /// <summary>Why the daemon stopped the job; null if it did not, or if the user cancelled the job.</summary>
     public ControlException? CancelReason { get; private set; }
 
     /// <summary>Cancels the job unless it is finished, and waits for it to end.</summary>

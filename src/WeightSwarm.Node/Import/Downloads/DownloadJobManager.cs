@@ -62,7 +62,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         _runner = new DownloadJobRunner(huggingFace, torrents, ledger, origins, adder, clock);
     }
 
-    /// <summary>The entry point for adding a model from Hugging Face or a mirror.</summary>
+    /// <summary>Looks up models on Hugging Face or a mirror, and starts their download jobs.</summary>
     internal HubLookupRunner Lookups { get; }
 
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
@@ -97,7 +97,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>Starts downloading a torrent, or returns the job that is already doing so.</summary>
-    /// <exception cref="ControlException">No donation has enough free space.</exception>
+    /// <exception cref="ControlException">No donated folder has enough free space.</exception>
     internal Task<DownloadJob> StartAsync(
         TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
         CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List),
@@ -216,11 +216,13 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>Switches a running download to the server, access token and proxy of a repeated command.</summary>
+    /// <summary>
+    /// Switches a running download to the server, token and proxy of a later <c>add</c> of the same model.
+    /// </summary>
     private void SwitchAccess(DownloadJob job, HubConnectionInfo access)
     {
         var current = job.Access;
-        // A token is kept only for the hub that it was given for.
+        // A token is kept only for the server that it was given for.
         if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
         if (access == current) return;
         var stored = job.Stored.WithAccess(access);
@@ -355,7 +357,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             catch (OperationCanceledException)
                 when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
-                // The next iteration waits for the pause to end, and uses the current hub.
+                // The next iteration waits for the pause to end, and uses the current server.
             }
         }
     }
@@ -363,7 +365,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private async Task<AddModelResult> RunInSlotAsync(DownloadJob job, CancellationToken cancellation)
     {
         await _runner.WaitUntilReadyAsync(job, cancellation);
-        // A torrent takes no slot: it uses no hub, and its peers may be offline for days.
+        // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
         if (job.Stored.IsTorrent) return await _runner.RunAsync(job, cancellation);
         await _slots.WaitAsync(cancellation);
         try
@@ -386,7 +388,6 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>Removes a job that has ended from the list.</summary>
     internal void Forget(DownloadJob job)
     {
         lock (_lock)

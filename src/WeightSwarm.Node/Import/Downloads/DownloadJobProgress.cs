@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Tracks a job's progress. Thread-safe.</summary>
+/// <summary>Tracks a download job's progress. Thread-safe.</summary>
 internal sealed class DownloadJobProgress
 {
     private readonly Lock _lock = new();

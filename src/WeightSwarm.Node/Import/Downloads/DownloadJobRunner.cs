@@ -8,7 +8,10 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
+/// <summary>
+/// Runs or resumes a download job: waits for its donated folder, reserves space there, has an
+/// <see cref="IDownloadSource"/> fetch the files, and adds the model to the network.
+/// </summary>
 internal sealed class DownloadJobRunner(
     IDownloadSource huggingFace, IDownloadSource torrents, DonationLedger ledger, WebSeedRegistry origins,
     ModelAdder adder, Clock clock)
@@ -22,7 +25,7 @@ internal sealed class DownloadJobRunner(
     /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
     /// days. The caller must cancel the wait and call again when the job's server, token or proxy changes.
     /// </summary>
-    /// <exception cref="ControlException">The job's donation no longer exists.</exception>
+    /// <exception cref="ControlException">The job's folder is no longer donated.</exception>
     public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
     {
         var donation = await WaitForDonationAsync(job, cancellation);
@@ -89,14 +92,13 @@ internal sealed class DownloadJobRunner(
         }
     }
 
-    /// <summary>Stops the job if the owner is taking back the donated folder that it downloads to.</summary>
-    /// <exception cref="ControlException">The donation is being returned.</exception>
+    /// <summary>Throws if the owner has ended or is ending the donation of the job's folder.</summary>
     private void CheckDonation(DownloadJob job)
     {
         if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
         throw new ControlException(
             CommandExitCode.Refused, DonationReturnedCode,
-            $"the donated folder that {job.Stored.Model} was downloading to was taken back: add the model again " +
+            $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
             "to download it elsewhere");
     }
 
@@ -106,8 +108,8 @@ internal sealed class DownloadJobRunner(
         {
             var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
                 CommandExitCode.Failure, "donation-gone",
-                $"the donated folder that held {job.Stored.Model} was taken back: add the model again to download it " +
-                "to another one");
+                $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
+                "to download it elsewhere");
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);
@@ -122,7 +124,7 @@ internal sealed class DownloadJobRunner(
             var hasCache = ledger.Cache.GetBytes(job.Stored.Donation) > 0;
             job.Progress.SetWaiting(
                 $"the donated folder does not currently have {ByteSize.Format((ulong)bytes)} of free space"
-                + (hasCache ? "; cached parts will be evicted once other nodes prove that they store them" : ""));
+                + (hasCache ? "; cached parts will be deleted once their copies elsewhere are verified" : ""));
             if (hasCache) ledger.Cache.Request(job.Stored.Donation, bytes);
             await (hasCache ? Task.Delay(_evictionInterval, clock.Time, cancellation) : DelayAsync(cancellation));
         }
@@ -153,7 +155,7 @@ internal sealed class DownloadJobRunner(
             }
             catch (ControlException e) when (e.Code == "no-charter")
             {
-                // After a start, it takes a while to receive the charter from another node.
+                // After a start, it takes a while to receive the network rules from another node.
                 job.Progress.SetWaiting(e.Message);
                 await DelayAsync(cancellation);
             }

@@ -32,7 +32,7 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
         return [.. jobs.OrderBy(job => job.Number)];
     }
 
-    /// <summary>Saves a job durably.</summary>
+    /// <summary>Saves a job; it is on disk on return.</summary>
     public void Save(StoredDownloadJob job)
     {
         Directory.CreateDirectory(_folder);

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class DownloadVerifier(ImportHashCache ingest, ImportHashCacheKey key) : IDisposable
 {
-    // The hub lists a SHA-256 for large files; small ones have only a git hash.
+    // Hugging Face lists a SHA-256 for large files; small ones have only a git hash.
     private const long MaxBytesWithoutSha256 = 256 << 20;
 
     private readonly ModelHasher _hasher = new();

@@ -1,8 +1,9 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Logs which ranges of a download are durable: a line "FILE RANGE" for each, and "FILE -" when a file is discarded and
-/// restarted. A line is written after its data is flushed, so a power cut loses only the ranges in flight. Thread-safe.
+/// A journal of the byte ranges of a download that are on disk: a line "FILE RANGE" for each, and "FILE -" when a file
+/// is discarded. A line is written after its data is flushed, so a power cut loses only the ranges in flight.
+/// Thread-safe.
 /// </summary>
 internal sealed class DownloadedRangeLog : IDisposable
 {

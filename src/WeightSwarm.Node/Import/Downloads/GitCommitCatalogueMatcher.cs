@@ -11,9 +11,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Compares the catalogue entries for a git commit with the commit's file list on Hugging Face. A matching revision
-/// does not prove that an entry is complete: a cache with a single file of a commit is also catalogued under that
-/// commit.
+/// Compares the catalogue entries for a Git commit with the commit's file list on Hugging Face. An entry can name the
+/// commit as its revision and still have only some of its files.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue)
@@ -75,8 +74,8 @@ internal sealed class GitCommitCatalogueMatcher(
     }
 
     /// <summary>
-    /// Records a model's branches, tags and former names after its download, which another command may have started.
-    /// <paramref name="added"/> is the resulting entry, if known; it may list the same files under another commit.
+    /// Records the plan's branches, tags and former names once the model is downloaded. They go to the catalogue entry
+    /// <paramref name="added"/> or, if that is null, to the entry with the plan's revision.
     /// </summary>
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CancellationToken cancellation, Entry? added = null)
@@ -102,7 +101,7 @@ internal sealed class GitCommitCatalogueMatcher(
                 .FirstOrDefault(entry => entry.Revision.StartsWith(revision, StringComparison.Ordinal)),
             cancellation);
 
-    // What the hub says now must win over earlier records, even if their authors' clocks were ahead.
+    // The server's current refs must win over earlier records, even if their authors' clocks were ahead.
     private static long GetSeenMs(SwarmCore core, HuggingFaceAddPlan plan) => ListEntries(core, plan)
         .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(core.Now.UnixMs).Max();
 

@@ -4,8 +4,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A download job's Hugging Face server, token and proxy. The secrets are never stored or shown.</summary>
-/// <param name="Hub">The hub's URL without a trailing slash.</param>
-/// <param name="Token">The access token for this hub; may be empty.</param>
+/// <param name="Hub">The server's URL without a trailing slash.</param>
+/// <param name="Token">The access token for this server; may be empty.</param>
 /// <param name="Proxy">The proxy variables of the command that started the job.</param>
 internal sealed record HubConnectionInfo(string Hub, string Token, ProxyEnvironmentVariables Proxy)
 {

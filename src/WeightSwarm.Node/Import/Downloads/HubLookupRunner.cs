@@ -119,12 +119,11 @@ internal sealed class HubLookupRunner(
         foreach (var job in earlier.Where(job => ToStoredLookup(request).IsSame(job.Stored.Lookup)))
         {
             await job.StopAsync(new ControlException(
-                CommandExitCode.Failure, "cancelled", $"a later 'add' has taken over {job.Stored.Model}"));
+                CommandExitCode.Failure, "cancelled", $"a later 'add' of {job.Stored.Model} replaced this one"));
             jobs.Forget(job);
         }
     }
 
-    /// <summary>Resumes a lookup job after a restart.</summary>
     internal Task ResumeAsync(DownloadJob job, StoredHubLookup lookup, CancellationToken cancellation)
     {
         var stored = job.Stored;
@@ -148,7 +147,7 @@ internal sealed class HubLookupRunner(
 
         async Task<HubLookupResult> LookUpOnceInNetworkAsync()
         {
-            // After a start, it takes a while to receive the charter from another node.
+            // After a start, it takes a while to receive the network rules from another node.
             while (job.Access.IsRestored && !await inbox.QueryAsync(core => core?.Charter is not null, cancellation))
             {
                 job.Progress.SetWaiting("this node has not received its network's rules yet");
@@ -165,9 +164,7 @@ internal sealed class HubLookupRunner(
         }
     }
 
-    /// <summary>
-    /// Thrown when Hugging Face rate-limits a metadata lookup, so that the lookup moves to a background job.
-    /// </summary>
+    /// <summary>Ends a rate-limited lookup, so that it continues as a background job.</summary>
     private sealed class HubRateLimitException(TimeSpan wait) : Exception("the server's rate limit is reached")
     {
         public TimeSpan Wait => wait;

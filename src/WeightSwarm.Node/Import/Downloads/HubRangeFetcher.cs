@@ -21,7 +21,7 @@ internal sealed class HubRangeFetcher(
     /// Downloads a byte range, and passes each chunk with its file offset to <paramref name="write"/>, in order and
     /// once. Returns false if part of a file is needed but the server ignores range requests.
     /// </summary>
-    /// <exception cref="ControlException">The hub permanently rejects the file.</exception>
+    /// <exception cref="ControlException">The server permanently rejects the file.</exception>
     public async Task<bool> FetchAsync(
         int file, ByteRange range, Func<ReadOnlyMemory<byte>, long, ValueTask> write, CancellationToken cancellation)
     {
@@ -58,7 +58,7 @@ internal sealed class HubRangeFetcher(
     /// Downloads a whole file from a server that ignores range requests, and passes it to <paramref name="write"/>.
     /// After a lost connection it starts again at offset 0.
     /// </summary>
-    /// <exception cref="ControlException">The hub permanently rejects the file.</exception>
+    /// <exception cref="ControlException">The server permanently rejects the file.</exception>
     public async Task FetchWholeAsync(
         int file, Func<ReadOnlyMemory<byte>, long, ValueTask> write, CancellationToken cancellation)
     {

@@ -10,11 +10,11 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>
 /// The plan for adding a model from Hugging Face: the files to download and the name to catalogue them under.
 /// </summary>
-/// <param name="Choice">The hub and the requested model.</param>
+/// <param name="Choice">The server and the requested model.</param>
 /// <param name="Model">The commit, with only the wanted files.</param>
 /// <param name="Revision">The commit, with a suffix identifying the selection if only some files are wanted.</param>
-/// <param name="Licence">SPDX identifier; empty if neither the owner nor the hub gives one.</param>
-/// <param name="Notes">Messages for the owner.</param>
+/// <param name="Licence">SPDX identifier; empty if neither the user nor the server gives one.</param>
+/// <param name="Notes">Messages for the user.</param>
 internal sealed record HuggingFaceAddPlan(
     HuggingFaceModelReference Choice, HuggingFaceModel Model, string Revision, string Licence,
     ImmutableArray<string> Notes)
@@ -32,7 +32,7 @@ internal sealed record HuggingFaceAddPlan(
     /// <summary>Whether the network already stores all of this model, so no download is needed.</summary>
     public bool IsPreserved { get; init; }
 
-    /// <summary>Catalogue entries that have this commit as their revision but lack some of its files.</summary>
+    /// <summary>Catalogue entries that have only some of the files of the commit being added.</summary>
     public ImmutableArray<Entry> Partial { get; init; } = [];
 
     /// <summary>Whether the plan downloads every file of the commit.</summary>
@@ -52,7 +52,8 @@ internal sealed record HuggingFaceAddPlan(
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
-                throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
+                throw ControlException.Usage(
+                    "unsuitable", $"{model.Name} has conflicting paths: {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
             throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
         var (listed, licenceProblem) = GetLicence(model);
@@ -65,11 +66,12 @@ internal sealed record HuggingFaceAddPlan(
             notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)
             notes.Add(
-                "Hugging Face serves it only to those who accept its terms; once it is added, anyone can download it");
+                "Hugging Face serves this model only to those who accept its terms; once it is in the network, " +
+                "anyone can download it");
         if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
             notes.Add(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
-                $"{modelFiles.Length} files; for all of them, add {model.Name}");
+                $"{modelFiles.Length} files; to get them all, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
             : FileSubsetRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(

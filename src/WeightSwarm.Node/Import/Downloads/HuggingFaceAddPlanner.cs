@@ -12,9 +12,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
 internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubConnectionInfo Access)
 {
-    /// <summary>
-    /// The job that downloads the model; null for a preview, or if the network already has the model.
-    /// </summary>
+    /// <summary>The download job; null for a preview, or if the network already has the model.</summary>
     public DownloadJob? Download { get; init; }
 }
 
@@ -26,7 +24,7 @@ internal sealed class HuggingFaceAddPlanner(
     private const long RefsTimeoutMs = 5_000;
 
     /// <summary>Returns the model and the Hugging Face server that a request names, without network access.</summary>
-    /// <exception cref="ControlException">The name is not a model, or this daemon may not contact the hub.</exception>
+    /// <exception cref="ControlException">The name is not a model, or the server is not allowed.</exception>
     public HuggingFaceModelReference Parse(HuggingFaceAddRequest request) =>
         HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Number)
             .WithRevision(request.Revision);

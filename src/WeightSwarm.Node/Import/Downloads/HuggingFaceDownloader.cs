@@ -53,7 +53,7 @@ internal sealed class HuggingFaceDownloader(
                 .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
             : null;
 
-    /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
+    /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
     private bool IsAllowedOrigin(string filesUrl) =>
         WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
 

@@ -47,8 +47,7 @@ internal sealed class ModelDownload(
     }
 
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
-    /// <exception cref="ControlException">The hub permanently rejects a file, or repeatedly sends corrupt
-    /// data.</exception>
+    /// <exception cref="ControlException">The server rejects a file or keeps sending corrupt data.</exception>
     public async Task RunAsync(SpaceReservation reservation, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -122,7 +121,9 @@ internal sealed class ModelDownload(
         }
     }
 
-    /// <summary>Writes received bytes, skipping any already written. Flushes and logs each completed range.</summary>
+    /// <summary>
+    /// Writes received bytes, skipping any already written. Flushes and journals each completed range.
+    /// </summary>
     private async ValueTask WriteAsync(
         int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, SpaceReservation reservation,
         CancellationToken cancellation)

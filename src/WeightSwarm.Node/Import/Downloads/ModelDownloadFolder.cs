@@ -7,8 +7,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// The folder (an absolute path) in donated storage that holds a model during its download: the files, the expected
-/// file list and the byte ranges received. It is named after the model, so any later download of that model resumes it.
+/// The subfolder of a donated folder that holds a model during its download: the files, the expected file list and the
+/// byte ranges received. It is named after the model, so any later download of that model resumes there. <c>Path</c> is
+/// absolute.
 /// </summary>
 internal sealed record ModelDownloadFolder(string Path)
 {

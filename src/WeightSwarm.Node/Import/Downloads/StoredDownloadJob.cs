@@ -8,11 +8,11 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <param name="Number">The number that users refer to it by, starting at 1.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
-/// <param name="Hub">The hub's URL, or for a torrent a magnet link containing only one hash.</param>
+/// <param name="Hub">The server's URL, or for a torrent a magnet link containing only one hash.</param>
 /// <param name="Licence">SPDX identifier.</param>
 /// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
 /// <param name="Force">Whether to accept structurally broken weight files.</param>
-/// <param name="Donation">The donation to download to.</param>
+/// <param name="Donation">The id of the donated folder to download to.</param>
 /// <param name="Bytes">Total size of the files.</param>
 /// <param name="StartedMs">Start time in Unix milliseconds.</param>
 internal sealed record StoredDownloadJob(
@@ -35,7 +35,7 @@ internal sealed record StoredDownloadJob(
     public ProxyEnvironmentVariables? Proxy { get; init; }
 
     /// <summary>
-    /// The <c>add</c> command's arguments if this job only fetches metadata; null for a download. Such a job has no
+    /// The <c>add</c> command's arguments if this job only looks up metadata; null for a download. A lookup job has no
     /// donated folder or size, and its model and revision are as the user typed them.
     /// </summary>
     public StoredHubLookup? Lookup { get; init; }

@@ -18,20 +18,20 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
         var compression = FileTypeSniffer.DetectCompression(head);
         var inner = new LeadingBytesParser(path);
         if (compression == CompressionFormat.Other || !Run(compression, inner))
-            return CreateFinding(
+            return CreateResult(
                 isPickled, [UnknownContentWarning.Create(path, "is compressed and was not inspected")]);
         if (FileTypeSniffer.IsPickle(inner.Bytes) || isPickled)
         {
             var pickle = new PickleParser(path);
             var isComplete = Run(compression, pickle);
             if (pickle.IsLikelyPickle && isComplete)
-                return CreateFinding(false, PickleSafetyWarnings.List(path, pickle));
-            return CreateFinding(
+                return CreateResult(false, PickleSafetyWarnings.List(path, pickle));
+            return CreateResult(
                 true, [UnknownContentWarning.Create(path, "is a compressed pickle that could not be read in full")]);
         }
         return ModelFileClassifier.Classify("", inner.Bytes) == ModelFileKind.Other
-            ? CreateFinding(isPickled, [])
-            : CreateFinding(
+            ? CreateResult(isPickled, [])
+            : CreateResult(
                 isPickled, [UnknownContentWarning.Create(path, "is compressed, and its content was not inspected")]);
     }
 
@@ -50,7 +50,7 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
         }
     }
 
-    private FileInspectionResult CreateFinding(bool isPickled, IEnumerable<FileSafetyWarning> hazards) => new()
+    private FileInspectionResult CreateResult(bool isPickled, IEnumerable<FileSafetyWarning> hazards) => new()
     {
         Path = path,
         Hazards = isPickled

@@ -7,14 +7,14 @@ internal static class InspectionNoteFormatter
 {
     private const int MaxPerKind = 8;
 
-    public static IEnumerable<string> Format(ModelInspectionResult facts) =>
+    public static IEnumerable<string> Format(ModelInspectionResult inspection) =>
     [
-        .. Truncate(facts.Errors.Select(f => $"broken, but preserved as is: {f}")),
-        .. Truncate(facts.MissingShards.Select(path => $"missing: '{path}'")),
-        .. Truncate(facts.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
-            .Concat(facts.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))
+        .. Truncate(inspection.Errors.Select(f => $"broken, but preserved as is: {f}")),
+        .. Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'")),
+        .. Truncate(inspection.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
+            .Concat(inspection.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))
             .DistinctBy(h => h.File).Select(h => $"{h.Label}: '{h.File}' {h.Reason}")),
-        .. Truncate(facts.Notes),
+        .. Truncate(inspection.Notes),
     ];
 
     private static List<string> Truncate(IEnumerable<string> notes)

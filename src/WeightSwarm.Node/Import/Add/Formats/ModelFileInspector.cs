@@ -22,31 +22,31 @@ internal sealed class ModelFileInspector(
     public FileInspectionResult Inspect()
     {
         var head = bytes.Read(0, FileTypeSniffer.HeadBytes);
-        var form = ModelFileClassifier.Classify(path, head);
+        var kind = ModelFileClassifier.Classify(path, head);
         DetectCode(head);
-        var finding = DescribePlaceholder(form, head) is { } placeholder
-            ? CreateFaultFinding(FormatError.ForFile(path, placeholder)) : InspectFormat(form, head);
+        var finding = DescribePlaceholder(kind, head) is { } placeholder
+            ? CreateErrorResult(FormatError.ForFile(path, placeholder)) : InspectFormat(kind, head);
         return finding with
         {
             Path = path,
             Bytes = bytes.Length,
-            Kind = form,
+            Kind = kind,
             Hazards = [.. _hazards, .. finding.Hazards],
         };
     }
 
-    private FileInspectionResult InspectFormat(ModelFileKind form, ReadOnlySpan<byte> head)
+    private FileInspectionResult InspectFormat(ModelFileKind kind, ReadOnlySpan<byte> head)
     {
-        switch (form)
+        switch (kind)
         {
             case ModelFileKind.Safetensors: return InspectSafetensors();
             case ModelFileKind.Gguf: return InspectGguf();
-            case ModelFileKind.Onnx: return FileTypeSniffer.IsOrt(head) ? CreateFinding() : InspectOnnx();
+            case ModelFileKind.Onnx: return FileTypeSniffer.IsOrt(head) ? CreateResult() : InspectOnnx();
             case ModelFileKind.ShardIndex: return InspectShardIndex();
             case ModelFileKind.Config: return InspectConfig();
             case ModelFileKind.Hdf5: return InspectHdf5(head);
             case ModelFileKind.Archive: return InspectArchive();
-            case ModelFileKind.Pickle or ModelFileKind.PossiblePickle: return InspectPickle(form, head);
+            case ModelFileKind.Pickle or ModelFileKind.PossiblePickle: return InspectPickle(kind, head);
             case ModelFileKind.Tar when depth < MaxArchiveDepth:
                 return new TarInspector(path, bytes, depth, cancellation).Inspect();
             case ModelFileKind.Compressed:
@@ -54,9 +54,8 @@ internal sealed class ModelFileInspector(
                     .Inspect(head, ModelFileClassifier.IsPickledName(path));
             case ModelFileKind.Numpy: return InspectNumpy(head);
             case ModelFileKind.Unknown or ModelFileKind.Tar:
-                return CreateFinding(
-                UnknownContentWarning.Create(path, "has an unrecognised format"));
-            default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextFinding() : CreateFinding();
+                return CreateResult(UnknownContentWarning.Create(path, "has an unrecognised format"));
+            default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextResult() : CreateResult();
         }
     }
 
@@ -64,14 +63,14 @@ internal sealed class ModelFileInspector(
     {
         var parser = new SafetensorsParser(path, bytes.Length, packing);
         Run(parser);
-        return CreateFaultFinding(parser.Error) with { Tensors = parser.Totals };
+        return CreateErrorResult(parser.Error) with { Tensors = parser.Totals };
     }
 
     private FileInspectionResult InspectGguf()
     {
         var parser = new GgufParser(path, bytes.Length);
         Run(parser);
-        return CreateFaultFinding(parser.Error) with
+        return CreateErrorResult(parser.Error) with
         {
             Tensors = parser.Totals,
             Architecture = parser.Architecture,
@@ -84,7 +83,7 @@ internal sealed class ModelFileInspector(
     {
         var parser = new OnnxParser(path, bytes.Length);
         Run(parser);
-        return CreateFaultFinding(parser.Error) with
+        return CreateErrorResult(parser.Error) with
         {
             RequiredFiles =
             [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })]
@@ -94,19 +93,20 @@ internal sealed class ModelFileInspector(
     private FileInspectionResult InspectShardIndex()
     {
         if (bytes.Length > WeightShardIndexParser.MaxFileBytes)
-            return CreateFinding() with { Note = $"is an index of {bytes.Length} bytes, too large to be read" };
+            return CreateResult() with { Note = $"is a shard index of {bytes.Length} bytes, too large to be read" };
         var parser = new WeightShardIndexParser(path);
         Run(parser);
-        return CreateFaultFinding(
-            parser.Error) with
-        { Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })] };
+        return CreateErrorResult(parser.Error) with
+        {
+            Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })],
+        };
     }
 
     // Not a weight file, so a fault only produces a note and does not reject the model.
     private FileInspectionResult InspectConfig()
     {
         if (bytes.Length > ModelConfigParser.MaxFileBytes)
-            return CreateFinding() with { Note = "is too large to be read" };
+            return CreateResult() with { Note = "is too large to be read" };
         var parser = new ModelConfigParser(path);
         if (bytes.Length > RelatedModelsReader.MaxBytes) Run(parser);
         else
@@ -119,7 +119,7 @@ internal sealed class ModelFileInspector(
             _hazards.Add(new FileSafetyWarning(
                 ModelSafetyLabels.ContainsCode, path,
                 "has an auto_map setting, which makes loaders run the Python code that it names"));
-        return CreateFinding() with
+        return CreateResult() with
         {
             Architecture = parser.Architecture,
             Quantisation = parser.Quantisation,
@@ -131,11 +131,11 @@ internal sealed class ModelFileInspector(
     {
         var end = Hdf5Header.GetDeclaredSize(head);
         if (end > bytes.Length)
-            return CreateFaultFinding(new FormatError(
-                path, bytes.Length, $"the file is truncated: it ends here, but its header says it ends at {end}"));
+            return CreateErrorResult(new FormatError(
+                path, bytes.Length, $"the file is truncated: its header gives a size of {end} bytes"));
         var parser = new KerasUnsafeLayerScanner(path, KerasSearchBytes);
         Run(parser);
-        return CreateFinding([.. KerasSafetyWarnings.List(path, parser)]);
+        return CreateResult([.. KerasSafetyWarnings.List(path, parser)]);
     }
 
     private FileInspectionResult InspectArchive()
@@ -143,37 +143,37 @@ internal sealed class ModelFileInspector(
         var finding = new ZipArchiveInspector(path, bytes, cancellation).Inspect();
         // Some programs write non-standard archives, for example with trailing bytes.
         return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
-            : CreateFinding(
+            : CreateResult(
                 UnknownContentWarning.Create(path, "is an archive that cannot be read")) with
             { Note = fault.Message };
     }
 
     private FileInspectionResult InspectNumpy(ReadOnlySpan<byte> head)
     {
-        if (NumpyHeader.Read(head) is not { HasObjects: true } header) return CreateFinding();
+        if (NumpyHeader.Read(head) is not { HasObjects: true } header) return CreateResult();
         var parser = new PickleParser(path, bytes.Length, header.DataOffset);
         Run(parser);
-        return CreateFinding([.. PickleSafetyWarnings.List(path, parser)]) with { Error = parser.Error };
+        return CreateResult([.. PickleSafetyWarnings.List(path, parser)]) with { Error = parser.Error };
     }
 
-    private FileInspectionResult InspectPickle(ModelFileKind form, ReadOnlySpan<byte> head)
+    private FileInspectionResult InspectPickle(ModelFileKind kind, ReadOnlySpan<byte> head)
     {
         var parser = new PickleParser(path, bytes.Length);
         StreamingParserRunner.Run(
-            bytes, parser, form == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
+            bytes, parser, kind == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
         // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
         // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
-        var isPickle = form == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
+        var isPickle = kind == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
             : parser.HasImport || parser.Offset >= MaxGuessedBytes;
         if (isPickle)
-            return CreateFinding([.. PickleSafetyWarnings.List(path, parser)]) with
+            return CreateResult([.. PickleSafetyWarnings.List(path, parser)]) with
             {
-                Error = form == ModelFileKind.Pickle ? parser.Error : null,
+                Error = kind == ModelFileKind.Pickle ? parser.Error : null,
             };
-        if (ModelFileClassifier.IsTextInWeightsFile(path, head)) return CreateTextFinding();
+        if (ModelFileClassifier.IsTextInWeightsFile(path, head)) return CreateTextResult();
         return FileTypeSniffer.IsHarmless(path, head)
-            ? CreateFinding()
-            : CreateFinding(UnknownContentWarning.Create(path, "contains binary data in an unrecognised format"));
+            ? CreateResult()
+            : CreateResult(UnknownContentWarning.Create(path, "contains binary data in an unrecognised format"));
     }
 
     private void DetectCode(ReadOnlySpan<byte> head)
@@ -188,10 +188,10 @@ internal sealed class ModelFileInspector(
     /// Describes the placeholder (such as a Git LFS pointer or a server's error page) that was saved instead of the
     /// real file; null if the file is not a placeholder.
     /// </summary>
-    private string? DescribePlaceholder(ModelFileKind form, ReadOnlySpan<byte> head)
+    private string? DescribePlaceholder(ModelFileKind kind, ReadOnlySpan<byte> head)
     {
         if (PlaceholderFileDetector.DescribePointer(head, bytes.Length) is { } pointer) return pointer;
-        var isWeights = ModelFileClassifier.IsWeights(form) || ModelFileClassifier.IsWeightsName(path);
+        var isWeights = ModelFileClassifier.IsWeights(kind) || ModelFileClassifier.IsWeightsName(path);
         if (isWeights && bytes.Length == 0) return "it is empty";
         var response = isWeights || ModelFileClassifier.IsMachineGenerated(path)
             ? PlaceholderFileDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
@@ -206,11 +206,11 @@ internal sealed class ModelFileInspector(
     private void Run(StreamingFileParser parser) =>
         StreamingParserRunner.Run(bytes, parser, bytes.Length, cancellation);
 
-    private FileInspectionResult CreateTextFinding() =>
-        CreateFaultFinding(FormatError.ForFile(path, "it contains text instead; download the actual file"));
+    private FileInspectionResult CreateTextResult() =>
+        CreateErrorResult(FormatError.ForFile(path, "it contains text instead of weights; download the actual file"));
 
-    private FileInspectionResult CreateFinding(params FileSafetyWarning[] hazards) =>
+    private FileInspectionResult CreateResult(params FileSafetyWarning[] hazards) =>
         new() { Path = path, Hazards = [.. hazards] };
 
-    private FileInspectionResult CreateFaultFinding(FormatError? fault) => new() { Path = path, Error = fault };
+    private FileInspectionResult CreateErrorResult(FormatError? fault) => new() { Path = path, Error = fault };
 }

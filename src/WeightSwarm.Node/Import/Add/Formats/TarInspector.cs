@@ -30,7 +30,7 @@ internal sealed class TarInspector(string path, FileRangeReader bytes, int depth
             {
                 _hazards.Add(
                     UnknownContentWarning.Create(
-                        path, $"has more than {MaxMembers} members, and not all were inspected"));
+                        path, $"contains more than {MaxMembers} files, and not all were inspected"));
                 break;
             }
             var size = _size ?? ParseSize(header.AsSpan(124, 12));

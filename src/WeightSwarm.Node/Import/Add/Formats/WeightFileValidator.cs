@@ -12,16 +12,16 @@ internal static class WeightFileValidator
     /// <summary>Inspects the scanned files and, unless forced, throws if any is broken.</summary>
     public static ModelInspectionResult Run(FolderScanResult scan, bool force, CancellationToken cancellation = default)
     {
-        var facts = ModelInspector.Inspect(scan, cancellation);
-        ThrowIfBroken(facts, force);
-        return facts;
+        var inspection = ModelInspector.Inspect(scan, cancellation);
+        ThrowIfBroken(inspection, force);
+        return inspection;
     }
 
-    public static void ThrowIfBroken(ModelInspectionResult facts, bool force)
+    public static void ThrowIfBroken(ModelInspectionResult inspection, bool force)
     {
-        if (facts.Errors.IsEmpty || force) return;
-        var listed = string.Join("; ", facts.Errors.Take(MaxListed));
-        var more = facts.Errors.Length > MaxListed ? $"; and {facts.Errors.Length - MaxListed} more" : "";
+        if (inspection.Errors.IsEmpty || force) return;
+        var listed = string.Join("; ", inspection.Errors.Take(MaxListed));
+        var more = inspection.Errors.Length > MaxListed ? $"; and {inspection.Errors.Length - MaxListed} more" : "";
         throw new ControlException(
             CommandExitCode.VerificationFailed, "broken-weights",
             $"{listed}{more}; download it again, or preserve it as is with --force");

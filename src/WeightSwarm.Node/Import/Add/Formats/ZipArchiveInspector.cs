@@ -22,11 +22,11 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
     {
         var tail = (int)Math.Min(ZipEndRecord.TailBytes, bytes.Length);
         if (ZipEndRecord.Find(bytes.Read(bytes.Length - tail, tail), bytes.Length) is not { } end)
-            return CreateFinding(new FormatError(path, bytes.Length,
+            return CreateResult(new FormatError(path, bytes.Length,
                 "the file is truncated: the zip archive's central directory is missing"));
         var directory = new ZipDirectoryParser(path, end);
         StreamingParserRunner.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
-        if (directory.Error is not null) return CreateFinding(directory.Error);
+        if (directory.Error is not null) return CreateResult(directory.Error);
         if (directory.HasCode)
             _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "has TorchScript code"));
         if (directory.HasMore)
@@ -34,8 +34,8 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
         FormatError? fault = null;
         foreach (var member in directory.Members) fault ??= InspectMember(member);
         if (directory.Members.IsEmpty)
-            _hazards.Add(UnknownContentWarning.Create(path, "is an archive of unrecognised files"));
-        return CreateFinding(fault);
+            _hazards.Add(UnknownContentWarning.Create(path, "is a zip archive of files in unrecognised formats"));
+        return CreateResult(fault);
     }
 
     private FormatError? InspectMember(ZipMember member)
@@ -118,6 +118,6 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
     private void AddDangerousPickle(string reason) =>
         _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.DangerousPickle, path, reason));
 
-    private FileInspectionResult CreateFinding(FormatError? fault) =>
+    private FileInspectionResult CreateResult(FormatError? fault) =>
         new() { Path = path, Error = fault, Hazards = [.. _hazards] };
 }

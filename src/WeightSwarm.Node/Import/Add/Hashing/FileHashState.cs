@@ -56,14 +56,14 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>
-    /// Creates the cache entry that lets a later run skip hashing this file. All its hashes must be known.
-    /// </summary>
+    /// <summary>Creates the file's entry for the hash cache. All its hashes must be known.</summary>
     public CachedFileHashes ToJournalEntry() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);
 
-    /// <summary>Restores an earlier run's hashes instead of reading; false if their sizes do not match.</summary>
+    /// <summary>
+    /// Loads cached hashes, so the file need not be read. False if they cover another number of pieces.
+    /// </summary>
     public bool TryRestore(CachedFileHashes saved)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
@@ -73,7 +73,7 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return true;
     }
 
-    /// <summary>Returns the file's data for building the .torrent. Requires all hashes to be known.</summary>
+    /// <summary>Returns the file's Merkle root and piece layer. All its hashes must be known.</summary>
     public HashedFile ToHashedFile()
     {
         var root = _pieces > 1 ? MerkleTree.ComputeLargeFileRoot(_layer, pieceLength) : _root;

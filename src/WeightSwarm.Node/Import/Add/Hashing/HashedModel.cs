@@ -16,7 +16,7 @@ internal sealed record HashedModel(
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long ReusedBytes { get; init; }
 
-    /// <summary>Each file's data for building the .torrent.</summary>
+    /// <summary>Each file's Merkle root and piece layer (BEP 52).</summary>
     internal IReadOnlyList<HashedFile> HashedFiles { get; init; } = [];
 
     /// <summary>SHA-1 of every piece.</summary>

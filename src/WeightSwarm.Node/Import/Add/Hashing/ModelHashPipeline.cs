@@ -72,7 +72,7 @@ internal sealed class ModelHashPipeline
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long ReusedBytes { get; private set; }
 
-    /// <summary>Returns each file's data for building the .torrent.</summary>
+    /// <summary>Returns each file's Merkle root and piece layer (BEP 52).</summary>
     public IReadOnlyList<HashedFile> GetHashedFiles() => [.. _files.Select(file => file.ToHashedFile())];
 
     public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
@@ -194,7 +194,7 @@ internal sealed class ModelHashPipeline
         }
         catch (FileNotFoundException)
         {
-            return FailAsChanged(file, "after the folder was scanned (it no longer exists)");
+            return FailAsChanged(file, "changed after the folder was scanned (it no longer exists)");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -208,7 +208,8 @@ internal sealed class ModelHashPipeline
     {
         var handle = FileHasher.Open(file.File.FullPath);
         file.Start(handle);
-        if (FileChangeStamp.Read(handle) != file.File.Stamp) return FailAsChanged(file, "after the folder was scanned");
+        if (FileChangeStamp.Read(handle) != file.File.Stamp)
+            return FailAsChanged(file, "changed after the folder was scanned");
         if (_diskReadsAhead) LinuxFiles.AdviseSequential(handle);
         else LinuxFiles.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
         return true;
@@ -229,7 +230,7 @@ internal sealed class ModelHashPipeline
             for (var filled = 0; filled < wanted;)
             {
                 var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
-                if (read == 0) return FailAsChanged(file, "while it was being read (it became shorter)");
+                if (read == 0) return FailAsChanged(file, "changed while it was being read (it became shorter)");
                 filled += read;
             }
             file.AppendToFileHash(target);
@@ -244,7 +245,7 @@ internal sealed class ModelHashPipeline
     {
         var stamp = file.File.Stamp;
         if (FileChangeStamp.Read(file.Handle!) != stamp || FileChangeStamp.Read(file.File.FullPath) != stamp)
-            return FailAsChanged(file, "while it was being read");
+            return FailAsChanged(file, "changed while it was being read");
         if (file.FinishFileHash()) _journal?.Record(file.ToJournalEntry());
         return true;
     }
@@ -272,9 +273,9 @@ internal sealed class ModelHashPipeline
         lock (_lock) _free.Push(piece);
     }
 
-    private bool FailAsChanged(FileHashState file, string when) => Fail(
+    private bool FailAsChanged(FileHashState file, string change) => Fail(
         ModelHashStatus.Changed,
-        $"'{file.File.FullPath}' changed {when}; wait until it stops changing, then add it again");
+        $"'{file.File.FullPath}' {change}; wait until it stops changing, then add it again");
 
     private bool Fail(ModelHashStatus outcome, string reason)
     {

@@ -14,16 +14,14 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     public bool IsIncluded { get; init; }
 
     /// <summary>
-    /// Describes a credential found in this file; null if there is none to report. Set only if the file stays in the
-    /// model anyway because it is already public.
+    /// Describes a credential in this file, if the file is kept because the model needs it and Hugging Face has already
+    /// published it; otherwise null.
     /// </summary>
     public string? PublishedSecret { get; init; }
 
     public long Bytes => Stamp.Bytes;
 
-    /// <summary>
-    /// The metadata to store in the database for this file when it is seeded directly from the user's folder.
-    /// </summary>
+    /// <summary>The fingerprint by which changes are detected while the file is seeded in place.</summary>
     internal UserFileFingerprint InPlace => UserFileFingerprint.FromStamp(Path, Stamp);
 }
 

@@ -5,14 +5,14 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
-/// Lists the files of a model. Follows links (Hugging Face caches consist of them) but visits each folder only once, so
-/// nothing is listed twice. Opens every file, so that a permission error shows up before hours of hashing, and searches
-/// small files for access tokens. Files that are left out cannot fail a scan.
+/// Lists the files of a model. Follows links (Hugging Face caches consist of them) but visits each folder only once.
+/// Opens every file, so that a permission error shows up before hours of hashing, and searches small files for access
+/// tokens. Errors in files that the filter skips are ignored.
 /// </summary>
 internal sealed class ModelFolderScanner
 {
     private readonly string _root;
-    private readonly ModelFileFilter _choice;
+    private readonly ModelFileFilter _filter;
     private readonly List<ScannedFile> _files = [];
     private readonly List<ScannedFile> _spare = [];
     private readonly List<SkippedPath> _leftOut = [];
@@ -20,7 +20,7 @@ internal sealed class ModelFolderScanner
     private readonly List<string> _treeRoots = [];
     private (FolderScanOutcome Outcome, string Reason)? _fault;
 
-    private ModelFolderScanner(string root, ModelFileFilter choice) => (_root, _choice) = (root, choice);
+    private ModelFolderScanner(string root, ModelFileFilter filter) => (_root, _filter) = (root, filter);
 
     /// <summary>
     /// A folder waiting to be listed. Its path is relative, and empty for the root. If the folder is excluded, only
@@ -33,15 +33,15 @@ internal sealed class ModelFolderScanner
     /// A null filter means <see cref="ModelFileFilter.Default"/>. Cancellation is checked before each folder.
     /// </summary>
     public static FolderScanResult Run(
-        string path, ModelFileFilter? choice = null, CancellationToken cancellation = default)
+        string path, ModelFileFilter? filter = null, CancellationToken cancellation = default)
     {
-        choice ??= ModelFileFilter.Default;
+        filter ??= ModelFileFilter.Default;
         var full = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
         if (LinuxFiles.Stat(full, followLinks: true, out var error) is not { } stamp)
             return CreateFailure(full, DescribeStatError(error, full));
-        if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, choice).ScanFolder(cancellation);
+        if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, filter).ScanFolder(cancellation);
         var name = System.IO.Path.GetFileName(full);
-        var scan = new ModelFolderScanner(System.IO.Path.GetDirectoryName(full) ?? "/", choice);
+        var scan = new ModelFolderScanner(System.IO.Path.GetDirectoryName(full) ?? "/", filter);
         scan.VisitEntry(full, name);
         return scan.BuildResult(cancellation);
     }
@@ -87,7 +87,7 @@ internal sealed class ModelFolderScanner
     /// <summary>Processes a directory entry; returns it if it is a folder to list.</summary>
     private PendingFolder? VisitEntry(string full, string path)
     {
-        if (_choice.GetSkipReason(path) is { } kind)
+        if (_filter.GetSkipReason(path) is { } kind)
         {
             _leftOut.Add(new SkippedPath(path, kind));
             return kind == FileSkipReason.Excluded ? null : VisitLeftOut(full, path);
@@ -116,7 +116,7 @@ internal sealed class ModelFolderScanner
             return FailAsUnsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
         if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
         {
-            _leftOut.Add(new SkippedPath(path, FileSkipReason.Litter, "a link to a folder that is already listed"));
+            _leftOut.Add(new SkippedPath(path, FileSkipReason.Litter, "a symbolic link to an included folder"));
             return null;
         }
         _treeRoots.Add(target);
@@ -126,16 +126,19 @@ internal sealed class ModelFolderScanner
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    /// <summary>Like <see cref="VisitEntry"/>, but for an excluded file or folder; ignores errors.</summary>
+    /// <summary>
+    /// Processes a skipped entry: keeps a file only if <c>--include</c> matches it, and returns a folder to be searched
+    /// for such files. Ignores errors.
+    /// </summary>
     private PendingFolder? VisitLeftOut(string full, string path)
     {
         // A clone's .git folder is as large as the model and was never part of one.
-        if (path == ".git" && !_choice.HasInclusions) return null;
-        if (ModelPath.Validate(path) is not null || _choice.IsExcluded(path)) return null;
+        if (path == ".git" && !_filter.HasInclusions) return null;
+        if (ModelPath.Validate(path) is not null || _filter.IsExcluded(path)) return null;
         if (LinuxFiles.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
         if (linkStamp.Kind == FileKind.Folder) return new PendingFolder(path, true);
         if (FileChangeStamp.Read(full) is not { Kind: FileKind.File } stamp) return null;
-        if (_choice.IsIncluded(path)) return AddFile(full, path, stamp);
+        if (_filter.IsIncluded(path)) return AddFile(full, path, stamp);
         if (_spare.Count < Metainfo.MaxFiles) _spare.Add(new ScannedFile(path, full, stamp));
         return null;
     }
@@ -160,9 +163,9 @@ internal sealed class ModelFolderScanner
             try
             {
                 var secret = FindSecret(file);
-                if (secret is not null && _choice.IsPublished && SecretScanner.IsEssential(file.Path))
+                if (secret is not null && _filter.IsPublished && SecretScanner.IsEssential(file.Path))
                     (file, secret) = (file with { PublishedSecret = secret }, null);
-                var isIncluded = _choice.IsIncluded(file.Path);
+                var isIncluded = _filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {
                     var isForeign = isIncluded && (secret is not null || ModelFileFilter.IsSkippedByDefault(file.Path));
@@ -204,7 +207,7 @@ internal sealed class ModelFolderScanner
         var paths = new PathCollisionDetector();
         foreach (var file in _files)
             if (_fault is null && paths.Add(file.Path) is { } collision)
-                FailAsUnsuitable($"in '{_root}' {collision}; rename one of them");
+                FailAsUnsuitable($"'{_root}' has conflicting paths: {collision}; rename one of them");
         return _fault is { } fault
             ? CreateFailure(_root, fault)
             : new FolderScanResult(
