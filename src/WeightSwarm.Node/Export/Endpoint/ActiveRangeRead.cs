@@ -32,8 +32,7 @@ internal sealed class ActiveRangeRead : IDisposable
     public SliceReadRequest Slices { get; private set; }
 
     /// <summary>
-    /// Keeps this node informed of which peers store the model; null if the read needs nothing from them. Disposed of
-    /// with the read.
+    /// A subscription to gossip about who holds the model, which ends with the read; null if no slice is missing.
     /// </summary>
     public IDisposable? Interest { get; set; }
 

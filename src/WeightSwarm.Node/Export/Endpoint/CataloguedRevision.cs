@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>A revision of a model, identified by commit as client tools expect.</summary>
 /// <param name="Model">ORG/MODEL.</param>
-/// <param name="Commit">40 hex digits. For a revision that is not a commit, the start of its info-hash.</param>
-/// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 if long ago.</param>
+/// <param name="Commit">The Git commit or, if there is none, the first 40 hex digits of the info-hash.</param>
+/// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 counts as the oldest.</param>
 /// <param name="Entries">More than one if different files of the commit were added separately.</param>
 internal sealed record CataloguedRevision(string Model, string Commit, long AddedMs, ImmutableArray<Entry> Entries)
 {
@@ -20,8 +20,9 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     public ImmutableArray<GitRef> Refs { get; init; } = [];
 
     /// <summary>
-    /// Returns all revisions of the named model: the recorded main branch, and then the others, newest first. Empty if
-    /// the name is unknown or ambiguous. It may differ in case, be a former name, or omit the organisation.
+    /// Returns a model's revisions: the one that <c>main</c> points to, then the others, newest first. Empty if
+    /// <paramref name="name"/> is unknown or ambiguous. The name may differ in case, be a former name, or omit the
+    /// organisation.
     /// </summary>
     public static IReadOnlyList<CataloguedRevision> FindAll(
         string name, ImmutableArray<ModelReplicationSnapshot> catalogue)

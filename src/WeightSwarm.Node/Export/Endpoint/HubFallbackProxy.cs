@@ -73,8 +73,8 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
 
     private Uri? Hub => settings.Latest.GetAll<Uri>(SettingTable.HubFallback).FirstOrDefault();
 
-    /// <summary>Checks a new request, and buffers its body so that it can be both read and forwarded.</summary>
-    /// <exception cref="ModelEndpointException">This daemon sent the request, or the body is too large.</exception>
+    /// <summary>Rejects forwarding loops, and buffers a POST body so that it can be both read and forwarded.</summary>
+    /// <exception cref="ModelEndpointException">The request has looped back, or its body is too large.</exception>
     public async Task PrepareAsync(HttpContext context)
     {
         var request = context.Request;
@@ -94,7 +94,7 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
     }
 
     /// <summary>Forwards a request and relays any response. Returns false if it may not be forwarded.</summary>
-    /// <exception cref="ModelEndpointException">The hub is unreachable.</exception>
+    /// <exception cref="ModelEndpointException">The upstream server is unreachable.</exception>
     public async Task<bool> ForwardAsync(HttpContext context)
     {
         var parts = HuggingFaceRequestPath.GetSegments(context.Request);
@@ -149,7 +149,7 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
             }
             catch (Exception e) when (e is ModelEndpointException || IsHubFailure(e, context))
             {
-                // Loading a model asks for many optional files, which must not each wait for a silent hub.
+                // Loading a model asks for many optional files, which must not each wait for a silent server.
                 if (timeout.IsCancellationRequested) _skip = new(current, clock.Now.MonotonicMs + SkipAfterTimeoutMs);
                 return false;
             }
@@ -175,7 +175,7 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
         foreach (var client in _clients.Values) client.Value.Dispose();
     }
 
-    // A browser would run the hub's content with the origin of this node's dashboard.
+    // A browser would run the upstream content with the origin of this node's dashboard.
     private Uri? FindHub(HttpContext context, string[] parts) =>
         HubFallbackRoute.IsForwardable(parts) && !CrossSiteRequestDetector.IsBrowser(context.Request) ? Hub : null;
 
@@ -241,6 +241,6 @@ internal sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions opti
 
     private static ModelEndpointException CreateLoopError() => new(
         StatusCodes.Status508LoopDetected, "",
-        "hub.fallback leads back to this node; set it to a hub, such as https://huggingface.co, and run "
+        "hub.fallback leads back to this node; set it to another server, such as https://huggingface.co, and run "
             + "`weightswarm config reload`");
 }

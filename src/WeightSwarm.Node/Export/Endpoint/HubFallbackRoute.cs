@@ -6,17 +6,11 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal static class HubFallbackRoute
 {
-    /// <summary>
-    /// Whether a request path, given as decoded segments, is Hugging Face's <c>paths-info</c> API, the only read
-    /// operation that uses POST.
-    /// </summary>
+    /// <summary>Whether decoded path segments name <c>paths-info</c>, the only read operation that uses POST.</summary>
     public static bool IsPathsInfo(string[] parts) =>
         parts is ["api", _, _, "paths-info", _] or ["api", _, _, _, "paths-info", _];
 
-    /// <summary>
-    /// Whether a request path, given as decoded segments, is one that clients use to read a Hugging Face repository,
-    /// and so may be forwarded.
-    /// </summary>
+    /// <summary>Whether decoded path segments name a read of a Hugging Face repository.</summary>
     public static bool IsForwardable(string[] parts) => parts.All(IsPlain) && parts
         is ["api", "models" or "datasets" or "spaces", _, ..] or ["api", "whoami-v2"]
         or [not "api", "resolve" or "raw", _, _, ..] or [not "api", _, "resolve" or "raw", _, _, ..]

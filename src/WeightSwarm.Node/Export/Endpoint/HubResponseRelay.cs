@@ -49,7 +49,7 @@ internal static class HubResponseRelay
     }
 
     /// <summary>Streams the upstream Hugging Face server's response body to the client.</summary>
-    /// <exception cref="IOException">The hub's connection failed or stalled.</exception>
+    /// <exception cref="IOException">The upstream connection failed or stalled.</exception>
     public static async Task WriteBodyAsync(HttpContext context, HttpResponseMessage response, TimeProvider time)
     {
         if (response.StatusCode is HttpStatusCode.NoContent or HttpStatusCode.ResetContent

@@ -45,7 +45,7 @@ internal sealed class HuggingFaceApiEndpoint(
         if (CrossSiteRequestDetector.IsCrossSite(request))
             throw new ModelEndpointException(
                 StatusCodes.Status403Forbidden, "",
-                "web pages on other sites may not use this node; type the address yourself, or use a download tool");
+                "web pages on other sites may not use this node; paste the URL into the address bar, or use curl");
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var parts = HuggingFaceRequestPath.GetSegments(request);
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
@@ -98,8 +98,7 @@ internal sealed class HuggingFaceApiEndpoint(
     }
 
     /// <summary>
-    /// Whether to try forwarding the request to Hugging Face or a mirror, because it may involve files that the
-    /// catalogue lacks.
+    /// Whether the response may need files that the commit has on Hugging Face but the catalogue lacks.
     /// </summary>
     private static async Task<bool> NeedsHubAsync(
         HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
@@ -108,12 +107,12 @@ internal sealed class HuggingFaceApiEndpoint(
             "tree" when target.Path.Length == 0 => revision.IsPartial,
             "paths-info" => (await ReadPathsAsync(context)).Paths.Any(revision.MayOmit),
             "commits" => false,
-            // A client that has the hub's file listing, or was referred to the hub for a file, needs its Xet token.
+            // A client that got a listing or a redirect from Hugging Face needs its Xet token.
             "xet-read-token" => true,
             _ => revision.MayOmit(target.Path),
         };
 
-    // The hub's branches may have moved on, and a client must not get files of two commits.
+    // Upstream branches may have moved on, and a client must not get files of two commits.
     private async Task<bool> TryForwardAsync(
         HttpContext context, CataloguedRevision revision, HuggingFaceRequestPath target) =>
         ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
@@ -124,7 +123,7 @@ internal sealed class HuggingFaceApiEndpoint(
                 MayBeAbsent = target.Path.Length > 0,
             });
 
-    // Without a commit, only GGUF files are taken from the hub: others could change how the catalogued weights load.
+    // Without a commit, only GGUF files are taken from upstream: others could change how the catalogued weights load.
     private async Task<bool> TryForwardQuantisationAsync(
         HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
     {
@@ -142,7 +141,7 @@ internal sealed class HuggingFaceApiEndpoint(
             });
     }
 
-    // A hub lists a gated model's files to everyone, and a client without access would then fail to download them.
+    // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
     private static string[]? GetAccessCheck(CataloguedRevision revision, HuggingFaceRequestPath target) =>
         target.IsApi ? ["api", "models", .. revision.Model.Split('/'), "auth-check"] : null;
 
@@ -234,7 +233,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
         try
         {
-            // The body is buffered, and is read again if the hub does not respond.
+            // The body is buffered, and is read again if the upstream server does not respond.
             if (context.Request.Body.CanSeek) context.Request.Body.Position = 0;
             using var body = await JsonDocument.ParseAsync(
                 context.Request.Body, cancellationToken: context.RequestAborted);
@@ -251,7 +250,7 @@ internal sealed class HuggingFaceApiEndpoint(
     }
 
     private static ModelEndpointException CreateReadOnlyError(int status) =>
-        new(status, "", "this is a WeightSwarm node: models are read-only");
+        new(status, "", "a WeightSwarm node serves models read-only, and accepts no uploads or changes");
 
     private static bool IsSet(HttpContext context, string name) => IsTrue(context.Request.Query[name]);
 

@@ -56,8 +56,8 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>
-    /// Writes a model's recorded branches, tags and pull requests. The first revision is <c>main</c>, and each other
-    /// one also gets a generated branch.
+    /// Writes a model's recorded branches, tags and pull requests. The first revision is listed as <c>main</c>, and the
+    /// others under their <see cref="CataloguedRevision.Branch"/>.
     /// </summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
     {
@@ -100,9 +100,9 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>
-    /// Writes a folder's entries (the root if <paramref name="folder"/> is empty) as one page, because not all clients
-    /// paginate. <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops
-    /// huggingface_hub from caching this as the commit's full listing and reusing it with other servers.
+    /// Writes all entries of a folder (empty for the root) without pagination, which some clients lack.
+    /// <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops huggingface_hub
+    /// from caching an incomplete listing, which it would later use with other servers too.
     /// </summary>
     /// <exception cref="ModelEndpointException">There is no such folder.</exception>
     public static void WriteTree(

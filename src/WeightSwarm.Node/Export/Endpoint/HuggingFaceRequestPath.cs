@@ -24,7 +24,10 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
         return ParseOperation(parts, _fileOperations);
     }
 
-    /// <summary>Splits a request path into URL-decoded segments, ignoring the query string.</summary>
+    /// <summary>
+    /// Splits a request path into URL-decoded segments, ignoring the query string. The path must be undecoded, or the
+    /// slashes in a revision such as refs/pr/1 would look like separators.
+    /// </summary>
     public static string[] GetSegments(string target)
     {
         var end = target.IndexOf('?', StringComparison.Ordinal);

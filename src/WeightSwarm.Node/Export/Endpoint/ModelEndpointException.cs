@@ -22,9 +22,7 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     /// <summary>A message that clients print even if they ignore the error; empty for none.</summary>
     public string Warning { get; private init; } = "";
 
-    /// <summary>
-    /// Whether the requested model or file is not in the catalogue, but Hugging Face or a mirror may have it.
-    /// </summary>
+    /// <summary>Whether the catalogue lacks the model or file, but Hugging Face or a mirror may have it.</summary>
     public bool IsUncatalogued { get; init; }
 
     /// <summary>Whether the catalogue lacks the whole model or revision.</summary>
@@ -52,14 +50,14 @@ internal sealed class ModelEndpointException(int status, string code, string mes
         };
 
     /// <summary>
-    /// Creates the error for a file that this network does not preserve, but that may exist in the model's Git commit.
-    /// <paramref name="isInCommit"/> is true if it is known to exist there. The error code is that of a missing file,
-    /// because any other code makes clients fail on optional files.
+    /// Creates the error for a file that the catalogue lacks but the Git commit may have, or does have if
+    /// <paramref name="isInCommit"/>. It uses the code for a missing file, the only error that clients tolerate for
+    /// optional files.
     /// </summary>
     public static ModelEndpointException FileNotPreserved(CataloguedRevision revision, string path, bool isInCommit)
     {
         var message = isInCommit
-            ? $"{path} is part of {revision.Model} at {revision.Commit}, but this node's network does not preserve it"
+            ? $"{path} is part of {revision.Model} at {revision.Commit}, but this network does not store that file"
             : $"{path} is not among the preserved files of {revision.Model} at {revision.Commit}";
         return new(StatusCodes.Status404NotFound, "EntryNotFound", message)
         {

@@ -16,9 +16,8 @@ internal sealed class ModelPipelineInfoReader(VerifiedFileStreamer streamer, Rep
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Returns a model's Hugging Face pipeline information, such as its task. Values from the model card are omitted if
-    /// the card is unavailable. <paramref name="mayFetch"/> allows fetching the card from peers, which downloads the
-    /// whole slice that contains it.
+    /// Returns a model's task and library, inferred from its files if the card is unavailable.
+    /// <paramref name="mayFetch"/> allows fetching the card from peers, which downloads its whole slice.
     /// </summary>
     public async Task<ModelPipelineInfo> ReadAsync(ServedModelRevision revision, bool mayFetch, HttpContext context)
     {

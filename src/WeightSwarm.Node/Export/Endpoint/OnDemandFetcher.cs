@@ -65,8 +65,8 @@ internal sealed class OnDemandFetcher(
     }
 
     /// <summary>
-    /// Whether waiting for a piece is pointless. Either this node no longer shares the model, or it serves the model
-    /// from the user's own files, which have changed and are never repaired.
+    /// Whether a piece will never arrive: this node no longer shares the model, or the piece is missing from the user's
+    /// own files, which this node never repairs.
     /// </summary>
     internal bool IsUnobtainable(ServedModelFile file, int piece) =>
         table.Models.TryGetValue(file.Content.Entry.ModelId, out var replica)
@@ -108,8 +108,7 @@ internal sealed class OnDemandFetcher(
     public void Dispose() => _prioritising.Dispose();
 
     /// <summary>
-    /// Starts fetching the model slices that a read needs and this node lacks. Returns a subscription to updates on
-    /// which peers store the model, or null if no slice is missing.
+    /// Starts fetching a read's missing slices. Returns the value for <see cref="ActiveRangeRead.Interest"/>.
     /// </summary>
     private async Task<IDisposable?> FetchAsync(ActiveRangeRead read, HttpContext context)
     {
@@ -139,7 +138,7 @@ internal sealed class OnDemandFetcher(
             inbox.Post(new CoreInput.FetchRequested(entry, slice));
     }
 
-    /// <summary>Makes the BitTorrent engine write a model's received pieces to their files.</summary>
+    /// <summary>Makes the torrent engine write a model's received pieces to their files.</summary>
     private async Task FlushAsync(Entry entry, CancellationToken cancellation)
     {
         if (table.FindShared(entry) is not { Key: { Length: > 0 } key }) return;
@@ -153,7 +152,7 @@ internal sealed class OnDemandFetcher(
         }
     }
 
-    /// <summary>Sets piece deadlines so that the BitTorrent engine fetches in the request queue's order.</summary>
+    /// <summary>Sets piece deadlines so that the torrent engine fetches in the request queue's order.</summary>
     private async Task PrioritiseAsync(LocalReplica replica, PieceRequestQueue requests, CancellationToken cancellation)
     {
         await _prioritising.WaitAsync(cancellation);
@@ -219,9 +218,9 @@ internal sealed class OnDemandFetcher(
         if (GetMissingBytes() == 0) return false;
         if (table.FindShared(entry) is { InPlace: true })
             throw CreateNoSpaceError(
-                $"{entry.Model} is shared from the node owner's own folder, which is never written to");
+                $"this node shares {entry.Model} from its owner's own files, and cannot download into them");
         if (GetMissingBytes() <= GetFreeBytes()) return false;
-        // On the replica loop, no slice is between its reservation or deletion and the report of it to the core.
+        // On the replica loop, no slice is between its reservation or deletion and the report of it to SwarmCore.
         var (cache, free, bytes) = await queue.InvokeAsync(async stopping => (
             await inbox.QueryAsync(core => core?.GetCacheRoom(read.Slices) ?? default, stopping), GetFreeBytes(),
             GetMissingBytes())).WaitAsync(cancellation);
@@ -229,8 +228,8 @@ internal sealed class OnDemandFetcher(
         var kept = cache.KeptBytes == 0 ? ""
             : $" ({ByteSize.Format(cache.KeptBytes)} of cache cannot be evicted: too few verified copies elsewhere)";
         throw CreateNoSpaceError(
-            $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
-            $"{ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +
+            $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donated folders have " +
+            $"only {ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +
             "`weightswarm donate SIZE`");
 
         long GetMissingBytes() =>

@@ -37,9 +37,8 @@ internal sealed class PieceRequestQueue
     }
 
     /// <summary>
-    /// Returns the torrent pieces to download first, most urgent first. Pieces that were prioritised earlier but that
-    /// no reader needs now come last. If they were left out, their expired deadlines would keep them at the front of
-    /// the BitTorrent engine's queue.
+    /// Returns the pieces to set deadlines for in the torrent engine, most urgent first. Pieces that no reader needs
+    /// any more come last, because they would otherwise keep their old, earlier deadlines.
     /// </summary>
     /// <param name="isPending">Whether a piece is being fetched and has not arrived.</param>
     public IReadOnlyList<int> GetOrder(Func<int, bool> isPending)

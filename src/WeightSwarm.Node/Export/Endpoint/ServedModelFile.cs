@@ -21,10 +21,7 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     /// <summary>The file's entry in the .torrent, which gives its range of pieces.</summary>
     public MetainfoFileEntry Layout => Content.Metainfo.Files[Index];
 
-    /// <summary>
-    /// The file's HTTP ETag. It equals Hugging Face's if this node has the Git objects that link the model's files to
-    /// their commit.
-    /// </summary>
+    /// <summary>The file's HTTP ETag. It equals Hugging Face's if this node has the model's commit proof.</summary>
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;
 
     /// <summary>The content of the Git LFS pointer that represents this file in the repository.</summary>
@@ -34,8 +31,8 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
     /// <summary>
-    /// Describes a file of a model whose Git commit and tree objects this node lacks. The file's Git object id is then
-    /// unknown, so it is presented as a Git LFS file.
+    /// Describes a file without a commit proof. Its Git blob id is unknown, so the file is presented as a Git LFS file,
+    /// whose id can be computed from the SHA-256 and size.
     /// </summary>
     public static ServedModelFile CreateWithoutProof(ValidatedModelMetadata content, int index)
     {

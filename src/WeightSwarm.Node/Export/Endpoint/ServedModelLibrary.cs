@@ -29,13 +29,13 @@ internal sealed class ServedModelLibrary(
     internal Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
         inbox.QueryAsync(core => core?.View?.Models ?? [], cancellation);
 
-    /// <summary>Returns a model's revisions, newest first; never empty.</summary>
+    /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
     internal async Task<IReadOnlyList<CataloguedRevision>> GetRevisionsAsync(
         string model, CancellationToken cancellation)
     {
         var revisions = CataloguedRevision.FindAll(model, await GetCatalogueAsync(cancellation));
-        // On a hub, a name without an organisation means one particular model, not any model with that name.
+        // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
         return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(model, revisions))
             ? revisions : throw ModelEndpointException.ModelNotFound(model);
     }
@@ -44,7 +44,7 @@ internal sealed class ServedModelLibrary(
         name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
         || revisions.Any(revision => revision.Entries.Any(entry => entry.Aliases.HasName(name)));
 
-    /// <summary>Finds a model's revision by any of its names.</summary>
+    /// <summary>Finds a revision of a model; see <see cref="CataloguedRevision.Find"/>.</summary>
     /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
     internal async Task<CataloguedRevision> FindAsync(string model, string revision, CancellationToken cancellation) =>
         CataloguedRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
@@ -85,8 +85,7 @@ internal sealed class ServedModelLibrary(
     }
 
     /// <summary>
-    /// Returns a catalogued model's files in manifest order. If this node lacks the proof that the files match their
-    /// Git commit, it requests that from <paramref name="holders"/>.
+    /// Returns a model's files in manifest order. Requests a missing commit proof from <paramref name="holders"/>.
     /// </summary>
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>

@@ -56,7 +56,7 @@ internal sealed partial class VerifiedFileStreamer(
                 continue;
             }
             if (missing.IsUnobtainable(file, awaited))
-                throw CreateFailure(file, offset, "is damaged, changed or not shared");
+                throw CreateFailure(file, offset, "is damaged, modified or no longer shared");
             if (clock.Now.Since(lastProgress) > StallTimeoutMs) throw CreateFailure(file, offset, "has stalled");
             // A holder may return while the client waits, but a repair without a source is not worth waiting for.
             var needsSource = !context.Response.HasStarted || awaited == damaged;

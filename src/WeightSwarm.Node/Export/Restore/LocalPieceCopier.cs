@@ -6,13 +6,13 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>The result of copying this node's pieces for a restore.</summary>
 /// <param name="Incomplete">The selected files that still lack a piece.</param>
-/// <param name="MissingSlices">The slices of the pieces that they lack.</param>
-/// <param name="FoundDamage">Whether one of those pieces is in a slice that this node holds.</param>
+/// <param name="MissingSlices">The slices that contain the missing pieces.</param>
+/// <param name="FoundDamage">Whether a missing piece is in a local replica, which must therefore be damaged.</param>
 internal sealed record LocalCopyResult(
     IReadOnlyList<MetainfoFileEntry> Incomplete, SliceSet MissingSlices, bool FoundDamage);
 
 /// <summary>
-/// Copies every piece that this node has from its own folders into a restore's staging folder. No BitTorrent engine is
+/// Copies every piece that this node has from its own folders into a restore's staging folder. No torrent engine is
 /// involved, so rate limits, pauses and the traffic count do not apply.
 /// </summary>
 internal sealed class LocalPieceCopier(

@@ -18,7 +18,7 @@ internal sealed class LocalPieceReader(
 {
     private byte[]? _buffer;
 
-    /// <summary>Lists the folders, on available disks, in which this node has or had any of a model.</summary>
+    /// <summary>Lists this node's folders that may contain pieces of a model, skipping unavailable disks.</summary>
     public static List<LocalPieceSource> FindFolders(
         ValidatedModelMetadata content, NodeStore store, DonationLedger ledger)
     {
@@ -70,8 +70,7 @@ internal sealed class LocalPieceReader(
         return default;
     }
 
-    // The slices that a donation lacks are holes in sparse files. A donor of one slice of a 700 GB model must not read
-    // and hash all of those zeros.
+    // Missing slices are holes in sparse files. A node with one slice of a 700 GB model must not hash all those zeros.
     private List<LocalPieceSource> GetCandidates(int piece)
     {
         if (replica is null or { InPlace: true }) return [.. folders];

@@ -33,7 +33,7 @@ internal static class ManifestFileVerifier
         string folder, ImmutableArray<ManifestFile> files, IProgress<FileHashProgress>? progress = null,
         CancellationToken cancellation = default)
     {
-        var verdicts = new FileVerificationResult[files.Length];
+        var results = new FileVerificationResult[files.Length];
         var meter = new HashProgressCounter(files.Sum(f => f.Bytes), progress);
         var options = new ParallelOptions
         {
@@ -41,11 +41,11 @@ internal static class ManifestFileVerifier
             CancellationToken = cancellation,
         };
         // Each iteration blocks while it reads an entire file, so keep them off the caller's thread.
-        await Task.Run(() => Parallel.For(0, verdicts.Length, options, i =>
+        await Task.Run(() => Parallel.For(0, results.Length, options, i =>
         {
-            verdicts[i] = Verify(folder, files[i], meter, cancellation);
+            results[i] = Verify(folder, files[i], meter, cancellation);
         }), cancellation).ConfigureAwait(false);
-        return [.. verdicts];
+        return [.. results];
     }
 
     private static FileVerificationResult Verify(

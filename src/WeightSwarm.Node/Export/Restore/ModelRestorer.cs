@@ -19,10 +19,11 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Progress of a restore.</summary>
-/// <param name="Phase">locating, comparing, checking, copying, fetching, verifying or publishing.</param>
+/// <param name="Phase">locating, comparing, checking, copying, fetching, verifying or publishing (moving the files
+/// into place).</param>
 /// <param name="Bytes">Bytes done in this phase.</param>
 /// <param name="TotalBytes">Total bytes in this phase.</param>
-/// <param name="Sources">The number of peers that it is fetching from.</param>
+/// <param name="Sources">The number of connected peers.</param>
 /// <param name="BytesPerSecond">The download rate.</param>
 /// <param name="File">The current file; may be empty.</param>
 public sealed record RestoreProgress(
@@ -44,16 +45,13 @@ internal sealed record RestoreJob(
 internal sealed record RestoreOutcome(
     int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
-    /// <summary>
-    /// The result of checking that the files match their Git commit; null if the model was added without the data
-    /// needed for that check.
-    /// </summary>
+    /// <summary>The result of checking the files against their Git commit; null without a commit proof.</summary>
     public CommitProofResult? Proof { get; init; }
 }
 
 /// <summary>
 /// Gets the pieces for a restore, and either writes them through a <see cref="RestorePipeline"/> or streams them to the
-/// CLI. The pieces that this node has are read from its own folders, and a separate BitTorrent engine downloads the
+/// CLI. The pieces that this node has are read from its own folders, and a separate torrent engine downloads the
 /// rest, so local replicas are never modified.
 /// </summary>
 internal sealed class ModelRestorer(
@@ -107,11 +105,10 @@ internal sealed class ModelRestorer(
             return (content, await CheckCommitProofAsync(content, [], "", token));
         }, cancellation);
 
-    /// <summary>Streams the requested pieces to the CLI, and returns the number of bytes downloaded to do so.</summary>
-    /// <param name="content">The model.</param>
-    /// <param name="sender">The command's pieces and stream.</param>
-    /// <param name="stagingFolder">The folder in which the command keeps the pieces, for error messages.</param>
-    /// <param name="cancellation">Ends the transfer.</param>
+    /// <summary>
+    /// Streams the requested pieces to the CLI, and returns the number of bytes downloaded to do so.
+    /// <paramref name="stagingFolder"/> is where the CLI keeps them, and is used only in error messages.
+    /// </summary>
     /// <exception cref="ControlException">Data is missing or corrupt, or the state folder is full.</exception>
     public Task<long> SendAsync(
         ValidatedModelMetadata content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
@@ -140,7 +137,7 @@ internal sealed class ModelRestorer(
             }
         }, cancellation);
 
-    /// <summary>Compares the folder with the model, without modifying anything.</summary>
+    /// <summary>Compares the request's folder with the model, without modifying anything.</summary>
     /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
     public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
@@ -148,10 +145,10 @@ internal sealed class ModelRestorer(
         using var wanted = wants.AddInterest(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
         var selection = RestoreFileSelection.Create(content, request.Files);
-        var verdicts = await new RestorePipeline(request.Folder, volumes, report, cancellation).VerifyAsync(selection);
-        var intact = verdicts.Where(file => file.Outcome == FileVerificationStatus.Intact).Select(file => file.File)
+        var results = await new RestorePipeline(request.Folder, volumes, report, cancellation).VerifyAsync(selection);
+        var intact = results.Where(file => file.Outcome == FileVerificationStatus.Intact).Select(file => file.File)
             .ToList();
-        return (verdicts, intact.Count == 0
+        return (results, intact.Count == 0
             ? null : await CheckCommitProofAsync(content, intact, request.Folder, cancellation));
     }
 
@@ -186,10 +183,7 @@ internal sealed class ModelRestorer(
         };
     }
 
-    /// <summary>
-    /// Checks files that have already been hashed against the model's Git commit. Returns null if the model was added
-    /// without the data needed for that check.
-    /// </summary>
+    /// <summary>Checks verified files against the model's commit proof; null if it has none.</summary>
     private async Task<CommitProofResult?> CheckCommitProofAsync(
         ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
@@ -217,8 +211,7 @@ internal sealed class ModelRestorer(
                 throw new ControlException(
                     CommandExitCode.Incomplete, "no-metainfo",
                     $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
-                    $"nodes " +
-                    $"hold it");
+                    "nodes hold it");
             await timer.WaitForNextTickAsync(cancellation);
         }
     }
@@ -243,7 +236,9 @@ internal sealed class ModelRestorer(
         return FetchAsync(plan, cancellation);
     }
 
-    /// <summary>Delivers this node's own pieces, then downloads the rest. Returns the bytes downloaded.</summary>
+    /// <summary>
+    /// Copies local pieces to the plan's destination, then downloads the rest. Returns the bytes downloaded.
+    /// </summary>
     private async Task<long> FetchAsync(FetchPlan plan, CancellationToken cancellation)
     {
         var entry = plan.Content.Entry;
@@ -320,7 +315,7 @@ internal sealed class ModelRestorer(
             CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
-                ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
+                ? $"The donated folder {away.Donation.Path} is unavailable: reconnect its disk and try again"
                 : "Restore the other files with --files, or combine the disks of several holders with --from"));
     }
 
@@ -337,8 +332,7 @@ internal sealed class ModelRestorer(
         return new ControlException(
             CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
-            "The " +
-            $"partial download is kept in {staging}; run the same command again to resume");
+            $"The partial download is kept in {staging}; run the same command again to resume");
     }
 
     private static string DescribeStall(RestoreDownloader fetch, bool isOwnCopyDamaged) => fetch switch
@@ -346,7 +340,7 @@ internal sealed class ModelRestorer(
         _ when isOwnCopyDamaged =>
             "this node's copy is damaged or unreadable: find and repair the damage with `weightswarm verify`",
         { ReceivedCorruptPiece: true } =>
-            "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
+            "a holder sent damaged data: that node's owner can repair its copy with `weightswarm verify`",
         { Peers: 0 } => "no holder can be reached, directly or through a relay: see `weightswarm doctor`",
         _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
     };

@@ -32,8 +32,7 @@ internal sealed class PieceDownloadWindow
     public void Complete(int piece) => _slices[piece / _piecesPerSlice].Active.Remove(piece);
 
     /// <summary>
-    /// Selects more pieces for download, up to the buffer's capacity. Pieces of model slices that no online source has
-    /// (<paramref name="sourceless"/>) come last.
+    /// Fills the window to its capacity. Slices without an online source (<paramref name="sourceless"/>) come last.
     /// </summary>
     public void Fill(SliceSet sourceless)
     {

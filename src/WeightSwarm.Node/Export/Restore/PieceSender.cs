@@ -31,7 +31,7 @@ internal sealed class PieceSender(
         _missing.Remove(piece);
     }
 
-    /// <summary>Sends the missing pieces that this node has.</summary>
+    /// <summary>Sends the CLI each piece in <see cref="Missing"/> that is on this node's disks.</summary>
     public async Task<LocalCopyResult> SendLocalAsync(LocalPieceReader source, CancellationToken cancellation)
     {
         foreach (var piece in _missing.ToArray())

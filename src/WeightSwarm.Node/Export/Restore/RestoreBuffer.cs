@@ -9,14 +9,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Buffers a restore's download on its way from the daemon to the CLI. The BitTorrent engine writes a window of pieces
+/// Buffers a restore's download on its way from the daemon to the CLI. The torrent engine writes a window of pieces
 /// to sparse files in the state folder, and each piece is deallocated once sent, so a model of any size needs at most
 /// 512 MiB there, and at most a quarter of the free space.
 /// </summary>
 internal sealed class RestoreBuffer : IDisposable
 {
     /// <summary>
-    /// BitTorrent engine settings for a buffered restore. Uploads are disabled, because pieces are deleted without the
+    /// torrent engine settings for a buffered restore. Uploads are disabled, because pieces are deleted without the
     /// engine's knowledge once sent to the CLI. Peers stay connected between batches of pieces, because reconnecting
     /// takes up to 30 seconds.
     /// </summary>
@@ -28,7 +28,7 @@ internal sealed class RestoreBuffer : IDisposable
     // An origin gets one request for each run of pieces.
     private const long RunBytes = 16 << 20, MinRuns = 8;
 
-    // About once a second, because the check runs on the core's thread.
+    // About once a second, because the check runs on the protocol state machine's thread.
     private const int FillsPerSourceCheck = 20;
 
     private readonly ValidatedModelMetadata _content;
@@ -61,19 +61,19 @@ internal sealed class RestoreBuffer : IDisposable
         Staging = RestoreStagingFolder.Open(content.Entry, _folder);
         _files = new LocalPieceSource(
             Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateUncut(content.Metainfo));
-        // Pieces then stay, and a volume without holes also allocates the gaps between them.
+        // Without hole punching, sent pieces stay on disk, and the gaps between them may be allocated too.
         var needed = sender.Missing.Select(content.Metainfo.GetFileIndex).Distinct()
             .Sum(index => content.Metainfo.Files[index].Bytes);
         if (needed <= free / FreeSpaceDivisor || CanPunchHoles()) return;
         Dispose();
         throw new ControlException(
             CommandExitCode.NoSpace, "no-space",
-            $"the file system of {state.FolderPath} cannot free parts of files, so the daemon needs " +
+            $"the file system of {state.FolderPath} cannot punch holes in files, so the daemon needs " +
             $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
-            "fewer files at a time with --files, or into a folder that belongs to the daemon's user");
+            "fewer files at a time with --files, or into a folder of the daemon's user, which needs no buffer");
     }
 
-    /// <summary>The temporary folder to which the BitTorrent engine writes downloaded pieces.</summary>
+    /// <summary>The temporary folder to which the torrent engine writes downloaded pieces.</summary>
     public RestoreStagingFolder Staging { get; }
 
     public bool IsComplete => _sender.Missing.Count == 0;
@@ -94,7 +94,7 @@ internal sealed class RestoreBuffer : IDisposable
         return priorities;
     }
 
-    /// <summary>Sends the downloaded pieces to the CLI, and has the BitTorrent engine fetch the next ones.</summary>
+    /// <summary>Sends the downloaded pieces to the CLI, and has the torrent engine fetch the next ones.</summary>
     /// <exception cref="ControlException">The state folder's disk is faulty.</exception>
     public async Task ForwardAsync(ITorrentEngine engine, TorrentStatus status, CancellationToken cancellation)
     {

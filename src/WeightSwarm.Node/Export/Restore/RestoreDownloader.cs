@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Export.Restore;
 internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 
 /// <summary>
-/// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
+/// Downloads the files selected for a restore into a staging folder, using a separate torrent engine, until it
 /// completes, the disk fails or it stalls. Periodically saves which pieces are verified.
 /// </summary>
 internal sealed class RestoreDownloader(
@@ -30,16 +30,13 @@ internal sealed class RestoreDownloader(
 
     private enum DownloadAttemptOutcome { Done, Stalled, LiftBans }
 
-    /// <summary>
-    /// Adds the model's original download URL as a web seed; null if this restore must not use that URL.
-    /// </summary>
+    /// <summary>The web seed for the model's download origin; null to download from peers only.</summary>
     public WebSeedAttacher? Origin { get; set; }
 
     public bool IsPrivate { get; set; }
 
     /// <summary>
-    /// Chooses the pieces to download and streams them to the CLI process. If null, the pieces stay in the staging
-    /// folder instead.
+    /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
     /// </summary>
     public RestoreBuffer? Buffer { get; init; }
 

@@ -40,7 +40,7 @@ internal sealed class RestorePipeline(
             [.. missing.Files.Select(file => file.Path)]);
     }
 
-    /// <summary>Compares the folder with the selected files, without modifying anything.</summary>
+    /// <summary>Verifies the selected files in the target folder, without modifying anything.</summary>
     public Task<ImmutableArray<FileVerificationResult>> VerifyAsync(RestoreFileSelection selection) =>
         ManifestFileVerifier.VerifyAsync(folder, selection.Files, this, cancellation);
 
@@ -101,8 +101,8 @@ internal sealed class RestorePipeline(
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         CreateEmptyFiles(selection.Files, root);
-        var verdicts = await ManifestFileVerifier.VerifyAsync(root, selection.Files, this, cancellation);
-        return verdicts.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
+        var results = await ManifestFileVerifier.VerifyAsync(root, selection.Files, this, cancellation);
+        return results.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
     }
 
     /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>

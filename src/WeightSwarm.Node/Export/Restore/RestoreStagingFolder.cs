@@ -27,7 +27,7 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     public string Folder => GetFolder(_entry, _target);
 
-    /// <summary>The subfolder into which the BitTorrent engine writes the downloaded files.</summary>
+    /// <summary>The subfolder into which the torrent engine writes the downloaded files.</summary>
     public string Files => Path.Combine(Folder, "files");
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
@@ -155,7 +155,9 @@ internal sealed class RestoreStagingFolder : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>Removes the staging folder if it is empty. Also succeeds if another restore is now using it.</summary>
+    /// <summary>
+    /// Tries to remove the empty staging folder. True if it is gone, or another restore has reopened it.
+    /// </summary>
     private bool TryRemoveFolder()
     {
         try

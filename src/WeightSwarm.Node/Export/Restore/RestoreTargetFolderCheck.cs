@@ -24,11 +24,11 @@ internal static class RestoreTargetFolderCheck
         if (present.Length == 0) return new HashSet<int>();
         var progress = new InlineHashProgress(
             p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
-        var verdicts = await ManifestFileVerifier
+        var results = await ManifestFileVerifier
             .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
-        if (verdicts.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact) is { } other)
+        if (results.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact) is { } other)
             throw CreateExistsError(
-                Path.Combine(folder, other.File.Path), "with contents that differ from the model's");
+                Path.Combine(folder, other.File.Path), "exists with contents that differ from the model's");
         return present.ToHashSet();
     }
 
@@ -42,11 +42,12 @@ internal static class RestoreTargetFolderCheck
         {
             if (HuggingFaceCacheLinkResolver.ResolveDestination(path) != path) return false;
             if (stamp.Kind == FileKind.Link)
-                stamp = FileChangeStamp.Read(path) ?? throw CreateExistsError(path, "as a dangling symbolic link");
+                stamp = FileChangeStamp.Read(path)
+                    ?? throw CreateExistsError(path, "exists as a dangling symbolic link");
             if (stamp.Kind == FileKind.File && stamp.Bytes == file.Bytes) return true;
             throw CreateExistsError(
-                path, stamp.Kind != FileKind.File ? "but is not a regular file"
-                    : $"with {stamp.Bytes} bytes, not {file.Bytes}");
+                path, stamp.Kind != FileKind.File ? "exists but is not a regular file"
+                    : $"exists with {stamp.Bytes} bytes, not {file.Bytes}");
         }
         if (error == LinuxFiles.NotFound) return false;
         throw new ControlException(
@@ -54,7 +55,7 @@ internal static class RestoreTargetFolderCheck
             $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
     }
 
-    private static ControlException CreateExistsError(string path, string how) => new(
+    private static ControlException CreateExistsError(string path, string problem) => new(
         CommandExitCode.Refused, "exists",
-        $"{path} exists {how}, and will not be overwritten; move it away, or restore into another folder");
+        $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

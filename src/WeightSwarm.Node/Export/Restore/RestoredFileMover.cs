@@ -158,7 +158,7 @@ internal sealed class RestoredFileMover
             case LinuxFiles.OtherVolume:
                 return new RestoreMoveResult(
                     RestoreMoveStatus.OtherVolume,
-                    $"'{_staging}' and '{_target}' are on different volumes; stage the files next to the target");
+                    $"'{_staging}' and '{_target}' are on different volumes; restore into another folder");
             default:
                 return new RestoreMoveResult(
                     RestoreMoveStatus.Failed, $"cannot create '{to}': {LinuxFiles.Describe(error)}");

@@ -13,7 +13,7 @@ internal sealed class StagedPieceWriter(
 
     private string Root => Path.Combine(staging.Files, _metainfo.Name);
 
-    /// <summary>Returns, for each piece of the model, whether an earlier run left it intact.</summary>
+    /// <summary>Returns, for each piece of the model, whether the staging folder already has it intact.</summary>
     public async Task<bool[]> FindStagedAsync(CancellationToken cancellation)
     {
         if (staging.LoadVerified(_metainfo) is { } recorded) return recorded;

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Runs test restores one at a time, each in a temporary folder, and records their results.</summary>
 internal sealed class TestRestoreService(
-    ModelRestorer restorer, StateFolder state, TestRestoreStore drills, IVolumeInspector volumes, Clock clock)
+    ModelRestorer restorer, StateFolder state, TestRestoreStore history, IVolumeInspector volumes, Clock clock)
     : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _running = new(1, 1);
@@ -69,7 +69,7 @@ internal sealed class TestRestoreService(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Do not fail startup: the next drill will hit the same error and report it.
+            // Do not fail startup: the next test restore will hit the same error and report it.
         }
         return Task.CompletedTask;
     }
@@ -94,7 +94,7 @@ internal sealed class TestRestoreService(
         var started = clock.Now;
         try
         {
-            // The drill tests what would survive the loss of the origin.
+            // A test restore checks what would survive the loss of the download origin.
             var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");
@@ -120,7 +120,7 @@ internal sealed class TestRestoreService(
     {
         var record = new TestRestoreRecord(
             entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
-        drills.Add(record);
+        history.Add(record);
         return record;
     }
 }

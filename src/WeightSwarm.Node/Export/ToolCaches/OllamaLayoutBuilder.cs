@@ -10,9 +10,7 @@ public static class OllamaLayoutBuilder
     // Hugging Face serves these files in a repository's root as the layers of the same names.
     private static readonly string[] _hubLayers = ["template", "system", "params"];
 
-    /// <summary>
-    /// A layer of an Ollama manifest. Its content is <c>File</c>, or <c>Text</c> if there is no file.
-    /// </summary>
+    /// <summary>A layer of an Ollama manifest. Its content is <c>File</c>, or else <c>Text</c>.</summary>
     private sealed record Layer(string Kind, LocatedFileInfo? File, string Text = "")
     {
         public string Sha256 { get; } = File?.Sha256 ?? Hash256.Compute(Encoding.UTF8.GetBytes(Text)).ToString();
@@ -44,7 +42,7 @@ public static class OllamaLayoutBuilder
         else if (projector is not null) layers.Add(new Layer(OllamaLayerNames.Projector, projector));
         layers.AddRange(setup is null ? ListHubLayers(model)
             : setup.Layers.Select(layer => new Layer(layer.Kind, null, layer.Text)));
-        // A manifest that Ollama pulled for a hub's file has further layers, and is just as good.
+        // A manifest that Ollama pulled from Hugging Face has further layers, and is just as good.
         var layout = Create(name, layers, model.Architecture, isExact: setup is not null || name.IsInDefaultRegistry);
         var otherTags = kept?.Name == name.ToString() ? kept.OtherTags.ToList() : [];
         var copies = model.Refs.Where(_ => adopted is not null).Union(otherTags)

@@ -15,10 +15,10 @@ public sealed record ToolCacheLayout(
 /// </summary>
 public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string Link = "");
 
-/// <summary>A small metadata file that the tool reads to find the model's files.</summary>
-/// <param name="Path">The destination.</param>
+/// <summary>A small file by which a tool, such as Ollama, finds a model in its cache.</summary>
+/// <param name="Path">The path relative to the cache folder.</param>
 /// <param name="Text">The contents.</param>
-/// <param name="SignificantParts">An existing file that contains all of these is equivalent.</param>
-/// <param name="IsRequired">Whether the tool needs it to find the model.</param>
+/// <param name="SignificantParts">An existing file is accepted if it contains all of these strings.</param>
+/// <param name="IsRequired">Whether the export fails if a different file is already at that path.</param>
 public sealed record ToolCacheMetadataFile(
     string Path, string Text, ImmutableArray<string> SignificantParts, bool IsRequired);
