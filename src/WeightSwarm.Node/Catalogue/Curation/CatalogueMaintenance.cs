@@ -53,7 +53,7 @@ internal sealed partial class CatalogueMaintenance(
             await RenewAsync(now.Self, () => keys.AsCurator(now.Network, own), now, stopping);
         if (!network.IsFounder) return;
         await RenewAsync(new NodeId(now.Network.Hash), keys.LoadFounder, now, stopping);
-        // A key that stays in the charter could backdate entries into its term forever.
+        // A key that stays in the network rules could backdate entries into its term forever.
         foreach (var curator in now.Charter.Curators.Where(c => c.IsExpiredAt(now.UnixMs - now.Timings.ClockSkewMs)))
         {
             using var founder = keys.LoadFounder();
@@ -84,7 +84,7 @@ internal sealed partial class CatalogueMaintenance(
     private partial void LogRenewed(int count);
 
     [LoggerMessage(2811, LogLevel.Information,
-        "The right of {Curator} to add models has expired; the founder re-signed its {Count} catalogue entries")]
+        "Curator {Curator} has expired; the founder re-signed that curator's {Count} catalogue entries")]
     private partial void LogTermEnded(NodeId curator, int count);
 
     [LoggerMessage(2812, LogLevel.Warning, "Catalogue maintenance failed and will be retried: {Problem}")]

@@ -86,7 +86,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         },
         cancellation);
 
-    // Without a recorded `main`, the latest revision answers, so a wrong clock must not date a new one earlier.
+    // Without a recorded `main`, the newest revision is served, so a wrong clock must not backdate a new one.
     private static long GetEarliestDateMs(IMessage body, SwarmView? view) => body is V1.Entry { Dates: null } added
         ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
         : 0;
@@ -135,8 +135,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
-    /// <summary>Checks that adding a model keeps the signing key within the total size that it may list.</summary>
-    /// <exception cref="ControlException">The entry would exceed the budget.</exception>
+    /// <summary>Throws if the entry would exceed the curator's budget, the total size of models it may add.</summary>
     public async Task CheckBudgetAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;

@@ -15,17 +15,16 @@ internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped)
 
 /// <summary>
 /// Lets the network's founder add and remove curators (the nodes that may edit the catalogue). Every change publishes a
-/// new version of the network's rules (the charter).
+/// new version of the network rules.
 /// </summary>
 internal sealed class CuratorService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
-    /// <summary>Adds a curator (a key allowed to add models) or changes its permissions.</summary>
-    /// <param name="node">The node id, or a prefix of it.</param>
-    /// <param name="scope">Prefix of the model names it may catalogue; empty for all.</param>
-    /// <param name="budgetBytes">Maximum total size of its active entries; 0 for no limit.</param>
-    /// <param name="termMs">Length of its term from now; 0 for no limit.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
+    /// <summary>
+    /// Makes a node, given by id or id prefix, a curator, or changes its permissions. It may catalogue models whose
+    /// names start with <paramref name="scope"/>, up to <paramref name="budgetBytes"/> in total, for the next
+    /// <paramref name="termMs"/>. Empty or 0 means no limit.
+    /// </summary>
     /// <exception cref="ControlException">This node lacks the founder's key, or the node is unknown.</exception>
     public async Task AddAsync(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
@@ -49,13 +48,9 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Removes a curator (a key allowed to add models) from the network's rules. First the founder re-signs the entries
-    /// that the curator added before <paramref name="sinceMs"/>, including withdrawn ones, so that those models keep an
-    /// entry. The curator's later entries are dropped.
+    /// Removes a curator, given by node id or id prefix. The founder re-signs the entries, including withdrawn ones,
+    /// that the curator added before <paramref name="sinceMs"/> (Unix milliseconds; 0 for all). Later ones are dropped.
     /// </summary>
-    /// <param name="node">The node id, or a prefix of it.</param>
-    /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="ControlException">This node lacks the founder's key, or the node is not a curator.</exception>
     public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
@@ -65,8 +60,8 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Re-signs the catalogue entries of a curator (a key allowed to add models) with the founder's key. Then removes
-    /// the curator from the network's rules, unless its expiry time has changed in the meantime.
+    /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator. A curator whose term is
+    /// renewed during this call stays.
     /// </summary>
     internal async Task<CuratorRemovalResult> RemoveAsync(
         CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
@@ -97,9 +92,8 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Builds a catalogue entry for the network's founder to sign, replacing one whose author is losing the right to
-    /// add models. Returns null if the founder already has its own entry for the model, or if the entry withdraws a
-    /// model that another author still lists.
+    /// Builds the founder's replacement for a removed curator's entry. Returns null if the founder already has its own,
+    /// or if <paramref name="kept"/> is a withdrawal and another author still lists the model.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {

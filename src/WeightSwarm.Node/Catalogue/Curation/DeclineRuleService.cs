@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Manages the owner's rules for which models this node declines, and publishes every change.</summary>
+/// <summary>Manages the owner's rules for which models this node will not store, and publishes every change.</summary>
 internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipService network, Clock clock)
 {
     private static readonly string[] _hazards =
@@ -18,7 +18,7 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
 
     private readonly Lock _lock = new();
 
-    /// <summary>The rules for which models this node refuses to store, ordered by rule number.</summary>
+    /// <summary>The rules, ordered by number.</summary>
     public IReadOnlyList<StoredDeclineRule> Rules => store.Declines.Load();
 
     /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
@@ -26,9 +26,8 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new ControlException(
         CommandExitCode.Refused, "too-many-rules",
-        $"there are already {Rules.Count} rules; the limit is {ModelDeclineRule.MaxRules} rules and " +
-        $"{ModelDeclineRule.MaxBytes} " +
-        "bytes in total: remove some with `weightswarm accept N`");
+        $"there are already {Rules.Count} rules for declining models; the limit is {ModelDeclineRule.MaxRules} rules " +
+        $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");
 
     /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
     public int? TryDecline(ModelDeclineRule rule)
@@ -75,11 +74,11 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipServi
                 $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
         if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
             throw ControlException.Usage(
-                "bad-hazard", $"unknown hazard '{rule.Hazard}': use one of {string.Join(", ", _hazards)}");
+                "bad-hazard", $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");
         CheckLicence(rule.Licence);
     }
 
-    /// <summary>Rejects an unknown licence without wildcards as a probable typo.</summary>
+    /// <summary>Rejects a misspelt or compound licence. Patterns with wildcards are not checked.</summary>
     private static void CheckLicence(string licence)
     {
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;

@@ -9,16 +9,11 @@ internal sealed class ModelAliasRecorder(
     SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
-    /// Adds aliases (branches, tags, former names) to a catalogue entry and re-signs it, if any is new. Returns the
-    /// current entry and a note for the user, which is empty unless a requested alias could not be recorded.
+    /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested
+    /// alias could not be recorded. <paramref name="isRequested"/> means that the user asked for the aliases by adding
+    /// the model from Hugging Face. Without it, the founder leaves a curator's entry alone, because the curator could
+    /// no longer withdraw an entry that the founder re-signed.
     /// </summary>
-    /// <param name="entry">The catalogued entry.</param>
-    /// <param name="seen">The aliases to add.</param>
-    /// <param name="isRequested">
-    /// Whether the user asked for these aliases by adding the model from a hub. Only then does the founder replace a
-    /// curator's entry, which that curator can afterwards no longer withdraw.
-    /// </param>
-    /// <param name="cancellation">Cancels the operation.</param>
     public async Task<(Entry Entry, string Note)> RecordAsync(
         Entry entry, ModelAliases seen, bool isRequested, CancellationToken cancellation)
     {
@@ -36,8 +31,8 @@ internal sealed class ModelAliasRecorder(
     }
 
     /// <summary>
-    /// Adds a downloaded commit's branches, tags and former names to the catalogue entry that has the same files,
-    /// possibly under another commit. Returns the current entry.
+    /// Adds the aliases seen for <paramref name="commit"/> to an entry that has the same files, possibly under another
+    /// commit. Returns the updated entry.
     /// </summary>
     public async Task<Entry> RecordSameFilesAsync(
         Entry entry, string commit, ModelAliases seen, CancellationToken cancellation)
@@ -49,20 +44,19 @@ internal sealed class ModelAliasRecorder(
     }
 
     /// <summary>
-    /// Whether a commit's branch and tag names may point to a catalogue entry that has the same files. False if the
-    /// entry is one of several that each cover part of a different commit. The names would then also resolve to those
-    /// other entries, whose files may differ between the two commits.
+    /// Whether the branches and tags of <paramref name="commit"/> may point to an entry that has the same files. False
+    /// if the entry belongs to another commit that is split over several entries: the names would resolve to all of
+    /// those, and their files may differ between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
         entry.Extent == GitCommitFileCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
         || ModelReferenceResolver.SelectSameRevision(catalogued, entry).Length <= 1;
 
     private static string FormatNote(string name) =>
-        $"the name {name} was not recorded: only the founder or the curator who added the model can do that";
+        $"the catalogue will not list the model as {name}: only the founder or the model's curator can add a name";
 
     /// <summary>
-    /// Compares aliases (branches, tags, former names) with those of a catalogue entry. Returns whether any is new, and
-    /// one name that does not resolve to the model yet, if there is one.
+    /// Returns whether any alias is new, and an example by which the model cannot be found yet, or null.
     /// </summary>
     private static (bool IsNew, string? Unknown) Compare(SwarmCore core, Entry entry, ModelAliases seen)
     {

@@ -17,18 +17,14 @@ internal sealed class ModelProposalService(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
     /// <summary>
-    /// Queues a request for approval to add a local model to the catalogue. The caller must hold
-    /// <see cref="NetworkMembershipService.LockAsync"/>.
+    /// Queues a proposal for a local model. The caller must hold <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
     public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
         await inbox.QueryNetworkAsync(
             core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
 
-    /// <summary>
-    /// Throws if this node has reached its limit on models that await approval for the catalogue. Called before a model
-    /// is downloaded or read.
-    /// </summary>
+    /// <summary>Throws if this node has too many open proposals. Called before a model is downloaded or read.</summary>
     public async Task CheckProposalLimitAsync(CancellationToken cancellation)
     {
         var open = await inbox.QueryNetworkAsync(
@@ -37,15 +33,13 @@ internal sealed class ModelProposalService(
             throw new ControlException(
                 CommandExitCode.Refused, "too-many-proposals",
                 $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
-                $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted (`weightswarm proposals` lists " +
-                $"them)");
+                $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
+                "(`weightswarm proposals` lists them)");
     }
 
-    /// <summary>
-    /// Approves a member's request to add a model to the catalogue, after checking the model's manifest and .torrent.
-    /// </summary>
-    /// <exception cref="ControlException">The proposal does not exist, this node may not accept it, it exceeds the
-    /// budget, or its content is unavailable or does not match.</exception>
+    /// <summary>Accepts a proposal: checks the model's manifest and .torrent, and catalogues it.</summary>
+    /// <exception cref="ControlException">There is no such proposal, this node may not accept it, the model exceeds
+    /// this curator's size budget, or its metadata is unavailable or does not match.</exception>
     public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
     {
         var proposals = await FindAsync(model, cancellation);
@@ -62,14 +56,14 @@ internal sealed class ModelProposalService(
         if (content is null)
             throw new ControlException(
                 CommandExitCode.Incomplete, "no-content",
-                $"cannot accept {entry.Model}: {problem}; is the node that proposed it online?");
+                $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
         await proofs.GetAsync(content, proposers, cancellation);
         // An invalid commit proof is no reason to reject the model.
         if (proofs.FindRejection(entry) is not null) entry = entry with { ProofHash = null };
         await catalogue.WriteAsync(key, entry, cancellation);
     }
 
-    /// <summary>Rejects the requests to add a model to the catalogue, and publishes the reason.</summary>
+    /// <summary>Rejects all proposals for a model, and publishes the reason.</summary>
     /// <exception cref="ControlException">The proposal does not exist, or this node may not reject it.</exception>
     public async Task RejectAsync(string model, string reason, CancellationToken cancellation)
     {
@@ -104,8 +98,7 @@ internal sealed class ModelProposalService(
             throw new ControlException(
                 CommandExitCode.NotFound, "no-such-proposal",
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
-                "lists the " +
-                "proposed models");
+                "lists the proposed models");
         List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (distinct.Count == 1) return found;
         throw new ControlException(

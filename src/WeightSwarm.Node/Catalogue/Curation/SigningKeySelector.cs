@@ -9,8 +9,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>A key with which this node may write to the catalogue.</summary>
 /// <param name="Author">Signs records with the key.</param>
-/// <param name="Curator">The key's permissions under the charter, or null for the founder's key, which is
-/// unrestricted.</param>
+/// <param name="Curator">The key's permissions; null for the founder's key, which is unrestricted.</param>
 internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator) : IDisposable
 {
     internal NodeKey? Founder { get; init; }

@@ -9,11 +9,8 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Note">A message for the owner, or empty.</param>
 internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
 {
-    /// <summary>
-    /// Creates the result for a model whose files could not be proved to match their Git commit, although no mismatch
-    /// was found.
-    /// </summary>
-    public static CommitProofCreationResult None(string reason) => new(null, $"no proof kept: {reason}");
+    /// <summary>Creates the result for a proof that could not be built, although no mismatch was found.</summary>
+    public static CommitProofCreationResult None(string reason) => new(null, $"no Git commit proof kept: {reason}");
 
     /// <summary>
     /// Checks that every local file of a model matches its Git commit and, if so, stores the Git objects that prove it.
@@ -33,10 +30,11 @@ internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
         if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed
-            ? new CommitProofCreationResult(store.Put(bytes), $"proof kept: all files match commit {found.Chain.Id}")
-            : None($"{needed - compared.Files} of the files needed to check it are missing or incomplete on this node");
+            ? new(store.Put(bytes), $"Git commit proof kept: all files match commit {found.Chain.Id}")
+            : None($"{needed - compared.Files} of the model's files are missing or incomplete on this node");
     }
 
     // Warn, because the files do not match their stated commit. That is more serious than a busy server.
-    private static CommitProofCreationResult Mismatch(string reason) => new(null, $"warning: no proof kept: {reason}");
+    private static CommitProofCreationResult Mismatch(string reason) =>
+        new(null, $"warning: no Git commit proof kept: {reason}");
 }

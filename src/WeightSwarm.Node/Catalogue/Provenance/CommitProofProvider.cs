@@ -12,24 +12,22 @@ internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit 
 /// <summary>The result of verifying that a model's files match the Git commit named as its revision.</summary>
 /// <param name="Proof">The verified proof, or null if there is none.</param>
 /// <param name="Compared">The result of comparing the files.</param>
-/// <param name="Problem">Why there is no proof; empty if there is one, or if the entry has none.</param>
+/// <param name="Problem">Why the proof is unavailable or invalid; empty if it is valid or never existed.</param>
 internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitComparisonResult Compared, string Problem)
 {
-    /// <summary>
-    /// Whether the model has a proof that its files match their Git commit, but the proof is invalid.
-    /// </summary>
+    /// <summary>Whether the model has a commit proof, but it is invalid.</summary>
     public bool IsRejected { get; init; }
 
-    /// <summary>Creates the result for when the proof that the files match their Git commit is unavailable.</summary>
+    /// <summary>Creates the result for a proof that is absent or unavailable.</summary>
     public static CommitProofResult Miss(string problem) => new(null, new CommitComparisonResult(0, 0, ""), problem);
 
-    /// <summary>Creates the result for when the proof that the files match their Git commit is invalid.</summary>
+    /// <summary>Creates the result for an invalid proof.</summary>
     public static CommitProofResult Reject(string problem) => Miss(problem) with { IsRejected = true };
 }
 
 /// <summary>
-/// Obtains proofs that a model's files match their Git commit, from this node or its peers, and verifies them before
-/// use. An invalid proof is neither stored nor passed on, and the model is treated as having none.
+/// Gets commit proofs (the Git objects that tie a model's files to a commit) from this node or its peers, and verifies
+/// them before use. An invalid proof is neither stored nor passed on, and the model is treated as having none.
 /// </summary>
 internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILogger<CommitProofProvider> log)
 {
@@ -37,8 +35,8 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _rejected = new();
 
     /// <summary>
-    /// Verifies that a model's local files match their Git commit, using the proof named in its catalogue entry; see
-    /// <see cref="GitCommitFileVerifier.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
+    /// Verifies a model's local files against its commit proof, which is fetched from <paramref name="holders"/> if
+    /// needed. For the other parameters, see <see cref="GitCommitFileVerifier.Run"/>.
     /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
@@ -55,13 +53,10 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         }
         return FindRejection(content.Entry) is { } rejection
             ? CreateInvalidResult(rejection)
-            : CommitProofResult.Miss("no reachable node currently has the proof that its files match their Git commit");
+            : CommitProofResult.Miss("no reachable node currently has the model's Git commit proof");
     }
 
-    /// <summary>
-    /// Obtains the proof that a model's files match their Git commit, from this node or a peer, and verifies it.
-    /// Returns null if no valid proof is available.
-    /// </summary>
+    /// <summary>Gets and verifies a model's commit proof; null if no valid one is available.</summary>
     public async Task<VerifiedCommitProof?> GetAsync(
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -77,18 +72,14 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         return found;
     }
 
-    /// <summary>
-    /// Returns why the proof that a model's files match their Git commit was rejected, or null if it was not.
-    /// </summary>
+    /// <summary>Returns why an entry's commit proof was rejected; null if it was not.</summary>
     public string? FindRejection(Entry entry) =>
         entry.ProofHash is { } hash ? _rejected.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
 
-    /// <summary>
-    /// Parses and verifies a proof that a manifest's files match a Git commit. On failure, returns null and the reason.
-    /// </summary>
+    /// <summary>Parses a commit proof and verifies it against a manifest. On failure, returns the reason.</summary>
     public static (VerifiedCommitProof? Proof, string Problem) Check(byte[] bytes, string revision, Manifest manifest)
     {
-        if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "the proof data is malformed");
+        if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "its Git objects are malformed");
         var (chain, problem) = GitCommitProofVerifier.Verify(proof, revision, manifest);
         return chain is null ? (null, problem) : (new VerifiedCommitProof(proof, chain), "");
     }
@@ -111,7 +102,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     }
 
     private static CommitProofResult CreateInvalidResult(string reason) =>
-        CommitProofResult.Reject($"the proof that its files match their Git commit is invalid: {reason}");
+        CommitProofResult.Reject($"the model's Git commit proof is invalid: {reason}");
 
     private void Reject(Entry entry, string problem)
     {

@@ -25,13 +25,11 @@ internal sealed class GitCommitFetcher(Clock clock)
     // The overall timeout, as a multiple of the stall timeout.
     private const int TimeoutFactor = 5;
 
-    /// <summary>Fetches one commit without its history, and without blobs if the server supports filtering.</summary>
-    /// <param name="remote">The server.</param>
-    /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="paths">The model's files.</param>
-    /// <param name="folder">A scratch folder for git on a disk with some free space. It is deleted afterwards.</param>
-    /// <param name="stallTimeout">The fetch fails if the server sends nothing for this long.</param>
-    /// <param name="cancellation">Cancels the operation.</param>
+    /// <summary>
+    /// Fetches one commit (40 hex digits) and the trees that lead to <paramref name="paths"/>, without history, and
+    /// without blobs if the server can filter them. <paramref name="folder"/> is scratch space for git, and is deleted
+    /// afterwards. Fails if the server sends nothing for <paramref name="stallTimeout"/>.
+    /// </summary>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     public async Task<GitCommitProof> FetchAsync(
         GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,

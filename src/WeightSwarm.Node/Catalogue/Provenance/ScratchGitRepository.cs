@@ -3,6 +3,7 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
+/// <summary>A failure to run git or to get a commit from it.</summary>
 internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>Whether the failure is permanent, so that a retry would fail too.</summary>
