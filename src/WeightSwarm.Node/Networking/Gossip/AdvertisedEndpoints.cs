@@ -72,7 +72,7 @@ internal sealed class AdvertisedEndpoints(
         return !Interlocked.Exchange(ref _announced, selected).SequenceEqual(selected);
     }
 
-    /// <summary>Returns the gossip endpoints of the announced host.</summary>
+    /// <summary>Returns the gossip endpoints at the addresses of <c>--announce-host</c>.</summary>
     public IEnumerable<IPEndPoint> GetAnnouncedGossipAddresses() =>
         _announced.Select(address => new IPEndPoint(address, WithOutsidePorts(address, isOnly: false).GossipPort));
 
@@ -114,9 +114,9 @@ internal sealed class AdvertisedEndpoints(
         options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
 
     /// <summary>
-    /// Adds the ports that peers must dial to one of this node's addresses. An IPv4 address gets the external ports. An
-    /// IPv6 address has no NAT, so it normally gets the listen ports. Configured ports override those if it is the
-    /// node's only address, or the address of <c>--announce-host</c>.
+    /// Pairs one of this node's addresses with the ports that peers must dial. IPv4 gets the external ports, and IPv6,
+    /// which has no NAT, the listen ports. Configured ports apply to an IPv6 address only if it is the node's only
+    /// address or that of <c>--announce-host</c>.
     /// </summary>
     private OwnEndpoint WithOutsidePorts(IPAddress address, bool isOnly)
     {

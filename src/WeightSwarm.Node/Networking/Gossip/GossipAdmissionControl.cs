@@ -23,7 +23,6 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     private BanList _bans = new();
     private int _open;
 
-    /// <summary>The most connections that may be open in total.</summary>
     public int MaxConnections { get; init; } = FileDescriptorBudget.Current.GossipConnections;
 
     private sealed class PerHostAdmissionState
@@ -89,7 +88,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
                 host.Open--;
     }
 
-    /// <summary>Releases the handshake slot and continues the connection pipeline.</summary>
+    /// <summary>Releases the connection's TLS handshake slot and calls the next handler.</summary>
     public static Task OnHandshakeCompletedAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         connection.Features.Get<GossipConnection>()?.ReleaseSlot();

@@ -8,12 +8,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>
-    /// How long a TLS handshake counts towards the limit on concurrent handshakes. One that takes longer is waiting for
-    /// the peer rather than using the CPU.
-    /// </summary>
-    private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
-        _closeDelay = TimeSpan.FromSeconds(1);
+    // A TLS handshake that takes longer is waiting for the peer, not using the CPU, so it loses its slot.
+    private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _closeDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionContext _connection;
     private readonly SemaphoreSlim _slots;
@@ -46,10 +43,7 @@ internal sealed class GossipConnection : IDisposable
         return true;
     }
 
-    /// <summary>
-    /// Stops counting this connection towards the limit on concurrent TLS handshakes. Called once its handshake is
-    /// complete or is only waiting for the peer.
-    /// </summary>
+    /// <summary>Frees this connection's TLS handshake slot for another connection. Idempotent.</summary>
     public void ReleaseSlot()
     {
         if (Interlocked.Exchange(ref _hasSlot, 0) == 1) _slots.Release();

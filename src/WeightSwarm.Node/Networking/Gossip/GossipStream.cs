@@ -19,7 +19,6 @@ internal sealed class GossipStream(
         IAsyncStreamWriter<Frame> writer)
     : IDisposable
 {
-    /// <summary>Maximum size of the send queue in bytes.</summary>
     public const int MaxQueuedBytes = 8 << 20;
     private const int MaxQueuedFrames = 4096, WindowBytes = 128 * 1024;
 
@@ -76,7 +75,7 @@ internal sealed class GossipStream(
         if (await Task.WhenAny(sending, receiving) == receiving && _closing) await sending;
         await end.CancelAsync();
         await Task.WhenAll(sending, receiving);
-        if (_slow) sink.Violation(ProtocolViolation.SlowReader, "does not read its stream");
+        if (_slow) sink.Violation(ProtocolViolation.SlowReader, "the peer reads gossip frames too slowly");
     }
 
     public void Dispose()

@@ -88,7 +88,7 @@ internal sealed partial class GossipStreamTable(
     /// <summary>Dials in the background and reports a failure to the protocol state machine.</summary>
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
-    /// <summary>Tests in the background if a peer accepts connections; tells the protocol state machine.</summary>
+    /// <summary>Dials a peer back in the background, and reports whether it accepts connections.</summary>
     public void DialBack(CoreOutput.DialBackRequest dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
@@ -154,12 +154,12 @@ internal sealed partial class GossipStreamTable(
         }
     }
 
-    [LoggerMessage(1010, LogLevel.Debug, "Opened a stream {Direction} {Peer} at {Remote}")]
+    [LoggerMessage(1010, LogLevel.Debug, "Opened a gossip stream {Direction} {Peer} at {Remote}")]
     private partial void LogOpened(string direction, string peer, IPEndPoint remote);
 
-    [LoggerMessage(1012, LogLevel.Debug, "Closing the stream with {Peer}: {Reason}")]
+    [LoggerMessage(1012, LogLevel.Debug, "Closing the gossip stream with {Peer}: {Reason}")]
     private partial void LogClosing(string peer, string reason);
 
-    [LoggerMessage(1011, LogLevel.Debug, "A stream {Direction} {Peer} has ended")]
+    [LoggerMessage(1011, LogLevel.Debug, "The gossip stream {Direction} {Peer} has ended")]
     private partial void LogClosed(string direction, string peer);
 }

@@ -47,7 +47,7 @@ internal sealed partial class HostNameResolver(
         NetworkId network, HostAndPort name, CancellationToken cancellation) =>
         ResolveMemberAsync(network, new PeerHostName(name, null), dialNow: true, cancellation);
 
-    /// <summary>Resolves the announced host if it is a name. A failed lookup keeps the previous addresses.</summary>
+    /// <summary>Resolves <c>--announce-host</c> if it is a name. On failure, the old addresses stay.</summary>
     public async Task ResolveAnnouncedHostAsync(CancellationToken cancellation)
     {
         if (endpoints.AnnouncedName is not { } name) return;
@@ -87,7 +87,7 @@ internal sealed partial class HostNameResolver(
         return new ResolverInputs(core.Network, core.PublicIPv4, intervalMs, peers);
     }
 
-    /// <summary>Saves connected members' host names, which are needed after their gossip records expire.</summary>
+    /// <summary>Saves connected members' host names, to find them again after their records expire.</summary>
     private void LearnNames(ResolverInputs now)
     {
         // A loopback-only daemon looks up no name that its owner did not enter.
@@ -116,7 +116,7 @@ internal sealed partial class HostNameResolver(
         NetworkId network, PeerHostName member, bool dialNow, CancellationToken cancellation)
     {
         var resolved = await LookUpAsync(member.Name, allowsLoopback: member.Node is null, cancellation);
-        // Each family gets half of the places, because this node may have only one of them.
+        // Take half of the addresses from each of IPv4 and IPv6, because this node may support only one.
         IPEndPoint[] found = [.. resolved.GroupBy(a => a.AddressFamily).SelectMany(a => a.Take(MaxAddressesPerName / 2))
             .Select(address => new IPEndPoint(address, member.Name.Port))];
         if (found.Length == 0 || await inbox.GetNetworkAsync(cancellation) != network) return [];
@@ -146,7 +146,7 @@ internal sealed partial class HostNameResolver(
         }
     }
 
-    [LoggerMessage(1033, LogLevel.Information, "The announced host {Host} is at {Addresses}")]
+    [LoggerMessage(1033, LogLevel.Information, "This node's host name {Host} resolves to {Addresses}")]
     private partial void LogAnnounced(string host, IReadOnlyList<IPAddress> addresses);
 
     [LoggerMessage(1034, LogLevel.Debug, "Could not resolve {Host}: {Problem}")]

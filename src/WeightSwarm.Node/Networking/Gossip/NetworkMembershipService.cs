@@ -87,7 +87,7 @@ internal sealed class NetworkMembershipService(
         RefreshDescription();
     }
 
-    /// <summary>Announces that this node's description has changed.</summary>
+    /// <summary>Republishes this node's addresses, labels and other details to its peers.</summary>
     public void RefreshDescription() => inbox.Post(new CoreInput.NodeDescriptionChanged(BuildDescription()));
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>

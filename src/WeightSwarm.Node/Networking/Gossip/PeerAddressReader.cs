@@ -19,7 +19,7 @@ internal static class PeerAddressReader
         core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeRecordAddresses.GetTorrent(record)]
             : [];
 
-    /// <summary>Whether some nodes cannot dial the given node, because it has only IPv6 addresses or none.</summary>
+    /// <summary>Whether a node publishes no dialable IPv4 address, as behind NAT; true if it is unknown.</summary>
     public static bool IsBehindNat(SwarmCore? core, NodeId node) =>
         core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeRecordAddresses.GetGossip(record).Any();
 

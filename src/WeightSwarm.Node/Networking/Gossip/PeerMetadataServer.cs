@@ -10,8 +10,8 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves those that the current
-/// network refers to, and passes incoming chunks to the tasks waiting for them.
+/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves peers' requests, and
+/// passes incoming chunks to the tasks waiting for them.
 /// </summary>
 internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inbox)
 {
@@ -25,7 +25,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
 
-    /// <summary>Answers a peer's chunk request on a pool thread, because each database read is hash-checked.</summary>
+    /// <summary>Serves a peer's chunk request on a pool thread, since it may read and hash a whole file.</summary>
     public void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
@@ -60,8 +60,8 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
     }
 
     /// <summary>
-    /// Whether the file with this hash may be served to peers. The database also has the metadata of models from
-    /// earlier networks, which may have been private.
+    /// Whether the file belongs to a model of the current network. Other files are not served, because they may come
+    /// from a private network that this node was in before.
     /// </summary>
     private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Content.Models.Entry> local, Hash256 hash)
     {

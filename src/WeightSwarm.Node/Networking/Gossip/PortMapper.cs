@@ -59,6 +59,6 @@ internal sealed partial class PortMapper(
     }
 
     [LoggerMessage(1021, LogLevel.Information,
-        "The router forwards port {Gossip} for gossip and port {Torrent} for BitTorrent (0: none)")]
+        "The router forwards port {Gossip} for gossip and port {Torrent} for BitTorrent (0 means not forwarded)")]
     private partial void LogMapped(int gossip, int torrent);
 }

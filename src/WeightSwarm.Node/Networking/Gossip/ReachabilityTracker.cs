@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>Number of torrents announced in the DHT (most models have two); 0 until the first round.</summary>
+    /// <summary>Number of torrents that this node announces in the DHT; a v1 torrent counts separately.</summary>
     public int Announced { get; init; }
 
     /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
@@ -33,7 +33,6 @@ internal sealed class ReachabilityTracker
         lock (_lock) _state = _state with { DhtNodes = nodes, Found = found };
     }
 
-    /// <summary>Records the start of a round of torrent announcements.</summary>
     internal void SetAnnounced(int torrents, long intervalMs)
     {
         lock (_lock) _state = _state with { Announced = torrents, AnnounceIntervalMs = intervalMs };

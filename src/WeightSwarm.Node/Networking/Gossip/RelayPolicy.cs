@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>Decides whether this node advertises that it uses relays and that it acts as one. Thread-safe.</summary>
+/// <summary>Decides whether this node uses relays, and whether it offers to be one. Thread-safe.</summary>
 internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, WorkPauseGate pause)
 {
     public bool UsesRelays => !options.IsLoopbackOnly;

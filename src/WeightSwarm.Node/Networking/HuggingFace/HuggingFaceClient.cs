@@ -54,7 +54,7 @@ internal sealed class HuggingFaceClient : IDisposable
     /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
     public bool IsTokenRejected { get; private set; }
 
-    /// <summary>Creates the HTTP client for a model server that the owner chose, and its redirect targets.</summary>
+    /// <summary>Creates an HTTP client that connects through <see cref="CreateRouter"/>.</summary>
     public static RestrictedHttpClient CreateHttpClient(HuggingFaceServerUrl hub, DaemonOptions options) =>
         new(CreateRouter(hub, options));
 
@@ -213,7 +213,6 @@ internal sealed class HuggingFaceClient : IDisposable
         return null;
     }
 
-    /// <summary>Describes the last failure of a request, with a remedy.</summary>
     private string Describe(WebSeedError error, Uri url)
     {
         if (error.RetryAfterMs > 0)

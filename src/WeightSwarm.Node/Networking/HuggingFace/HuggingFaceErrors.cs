@@ -42,7 +42,6 @@ internal static class HuggingFaceErrors
         };
     }
 
-    /// <summary>The error for a model whose terms must be accepted first.</summary>
     public static ControlException Gated(HuggingFaceModelReference target, bool hasToken) => new(
         CommandExitCode.Refused, "gated",
         $"{target.Model} is a gated model: accept its terms on {target.Hub.GetPageUrl(target.Model)}"

@@ -44,7 +44,7 @@ internal static class HuggingFaceJsonParser
         if (IsTrue(root, "private"))
             throw new ControlException(
                 CommandExitCode.Refused, "private",
-                $"{name} is private, and anyone can copy an added model; publish it on {target.Hub} first");
+                $"{name} is private, and adding it would let anyone copy it; publish it on {target.Hub} first");
         if (IsTrue(root, "disabled")) throw HuggingFaceErrors.Disabled(target);
         // The value is "auto", "manual" or false.
         var isGated = root.TryGetProperty("gated", out var gated) && gated.ValueKind == JsonValueKind.String;

@@ -45,7 +45,7 @@ internal sealed record HuggingFaceModel(
     [JsonIgnore]
     public string? MainCommit { get; init; }
 
-    /// <summary>The SPDX identifier from the licence files, read only if the card names none; otherwise null.</summary>
+    /// <summary>The SPDX id detected in the licence files; null if the model card names a licence.</summary>
     [JsonIgnore]
     public string? FileLicence { get; init; }
 

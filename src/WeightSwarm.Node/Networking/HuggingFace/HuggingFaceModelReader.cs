@@ -18,7 +18,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
 
     private string RequestedRef => target.Revision.Length == 0 ? GitRef.Main : GitRef.Shorten(target.Revision);
 
-    /// <summary>Fetches all that is needed to add the model: its description, files, aliases and licence.</summary>
+    /// <summary>Fetches the model's description, file list, aliases and licence.</summary>
     /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
     /// unreachable.</exception>
     public async Task<HuggingFaceModel> ReadAsync(CancellationToken cancellation)
@@ -47,7 +47,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         string name, CancellationToken cancellation) => TryReadRefsAsync(
         new Uri($"{target.Hub.GetInfoUrl(name, "").AbsoluteUri}/refs"), HuggingFaceJsonParser.ReadRefs, cancellation);
 
-    /// <summary>Fetches only the model's description and files.</summary>
+    /// <summary>Fetches the model's description and file list, without aliases or licence files.</summary>
     /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
     /// unreachable.</exception>
     public async Task<HuggingFaceModel> ReadCommitAsync(CancellationToken cancellation)
@@ -69,7 +69,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
             throw HuggingFaceModelReference.CreateNoPathError(
                 target.Model,
                 e.Code == "no-such-model" ? $"{target.Hub} has no such model"
-                    : $"looking it up as a model failed ({e.Message})");
+                    : $"the search for a model of that name failed ({e.Message})");
         }
     }
 

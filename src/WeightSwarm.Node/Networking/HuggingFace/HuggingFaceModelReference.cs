@@ -20,7 +20,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
     /// <summary>The quantisation in ORG/MODEL:Q4_K_M; empty if there is none.</summary>
     public string Tag { get; init; } = "";
 
-    /// <summary>Whether the user typed a single word, which may also be a mistyped path.</summary>
+    /// <summary>Whether the name is a single word, so that the user may have meant a local path.</summary>
     public bool MayBePath { get; init; }
 
     /// <summary>

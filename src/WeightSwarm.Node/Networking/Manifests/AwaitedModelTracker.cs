@@ -4,19 +4,19 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
-/// Tracks the models that a caller is currently waiting for. In a very large network, a node learns who stores a model
-/// only after declaring an interest in that model.
+/// Tracks the models that callers currently need. In a very large network, a node learns who stores a model only if it
+/// subscribes to that model.
 /// </summary>
 internal sealed class AwaitedModelTracker(SwarmCoreWorkQueue inbox)
 {
     private readonly Lock _lock = new();
     private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;
 
-    /// <summary>Declares interest in a model until the result is disposed of.</summary>
+    /// <summary>Makes this node track who stores a model, until the result is disposed of.</summary>
     public IDisposable AddInterest(Hash256 model)
     {
         AdjustCount(model, 1);
-        return new InterestRegistration(this, model);
+        return new Subscription(this, model);
     }
 
     private void AdjustCount(Hash256 model, int delta)
@@ -29,7 +29,7 @@ internal sealed class AwaitedModelTracker(SwarmCoreWorkQueue inbox)
         }
     }
 
-    private sealed class InterestRegistration(AwaitedModelTracker tracker, Hash256 model) : IDisposable
+    private sealed class Subscription(AwaitedModelTracker tracker, Hash256 model) : IDisposable
     {
         private bool _isDisposed;
 

@@ -24,7 +24,7 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     /// Returns the models with matching files, and the models that could not be searched because their manifests are
     /// not stored locally.
     /// </summary>
-    /// <param name="catalogue">All catalogue entries. The filters of any other manifests are dropped.</param>
+    /// <param name="catalogue">The whole catalogue; manifests outside it are dropped from the index.</param>
     /// <param name="query">The files to find.</param>
     /// <param name="cancellation">Cancels the search.</param>
     public (List<(Entry, ImmutableArray<ManifestFile>)> Matches, List<Entry> Absent) Find(

@@ -23,10 +23,10 @@ internal sealed class ManifestFileSearcher(
 
     private readonly ManifestFileIndex _index = new(store);
 
-    /// <summary>Searches the local manifests, and fetches the others only if there is no local match.</summary>
-    /// <param name="catalogue">All catalogue entries. The index forgets the manifests of any others.</param>
-    /// <param name="query">The files to find.</param>
-    /// <param name="cancellation">Cancels the search.</param>
+    /// <summary>
+    /// Searches the locally stored manifests, and fetches the missing ones only if none matches. Pass the whole
+    /// catalogue, because manifests outside it are dropped from the search index.
+    /// </summary>
     public async Task<ManifestSearchResult> FindAsync(
         IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {

@@ -25,15 +25,15 @@ internal enum ModelCatalogueState
 internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, Entry? Entry, bool IsPrivate)
 {
     /// <summary>
-    /// Whether nodes seed the model. Withdrawing it from the catalogue stops the seeding only if the network's founder
-    /// does so. Other keys that may edit the catalogue must not be able to make a model unavailable on their own.
+    /// Whether nodes seed the model. Only a withdrawal by the founder stops the seeding, so that a curator alone cannot
+    /// make a model unavailable.
     /// </summary>
     public bool IsSeeded => State is not (ModelCatalogueState.Local or ModelCatalogueState.WithdrawnByFounder);
 
     public bool IsWithdrawn =>
         State is ModelCatalogueState.WithdrawnByCurator or ModelCatalogueState.WithdrawnByFounder;
 
-    /// <summary>Returns a model's status in the network. Must run on the protocol state machine's thread.</summary>
+    /// <summary>Returns a model's catalogue status. Must run on the protocol state machine's thread.</summary>
     public static ModelCatalogueStatus Find(SwarmCore? core, Hash256 model)
     {
         if (core?.View is not { } view) return default;
@@ -52,13 +52,13 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     }
 
     /// <summary>
-    /// Whether this node may seed and advertise its copy of the model. <see cref="IsSeeded"/> must be true, and the
-    /// copy (<paramref name="local"/>) must have the same slice boundaries as the model in the network's catalogue.
+    /// Whether this node may seed and advertise its replicas of the model: the network seeds it, and the locally stored
+    /// entry has the same slice boundaries as the network's.
     /// </summary>
     public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }
 
-/// <summary>Looks up models' status in the network, from any thread but the protocol state machine's.</summary>
+/// <summary>Looks up models' catalogue status, from any thread but the protocol state machine's.</summary>
 internal sealed class ModelCatalogueStatusLookup(
     SwarmCoreWorkQueue inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
 {

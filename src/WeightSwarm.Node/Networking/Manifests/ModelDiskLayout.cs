@@ -12,15 +12,15 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal sealed record ModelDiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
-/// How a model's files are stored: whole, or split ("cut") into model slices, the parts that nodes replicate. A cut
-/// file becomes a folder of the same name with one file per slice, so a slice takes only its own size even without
-/// sparse files. The torrent engine cuts files the same way.
+/// How a model's files are stored: whole, or split at slice boundaries. A split file becomes a folder of the same name
+/// with one file per slice, so a slice takes only its own size even without sparse files. The torrent engine splits
+/// files the same way.
 /// </summary>
 internal sealed class ModelDiskLayout
 {
     /// <summary>
-    /// Name of a file in a torrent's save folder. It records how many pieces each model slice had when the files were
-    /// split, if the catalogue entry now gives a different number.
+    /// The file in a save folder that holds the slice size, in pieces, at which its files were split. Needed once the
+    /// catalogue entry's slice size changes.
     /// </summary>
     public const string CutFileName = ".slice-pieces";
 
@@ -35,16 +35,15 @@ internal sealed class ModelDiskLayout
     /// <summary>Every file on disk, in the order in which the torrent lists the files.</summary>
     public ImmutableArray<ModelDiskFile> All { get; }
 
-    /// <summary>Torrent pieces per model slice, at which files are split on disk; 0 if stored whole.</summary>
+    /// <summary>The slice size, in pieces, at which files are split; 0 if they are stored whole.</summary>
     public int SlicePieces { get; }
 
-    /// <summary>Creates a model's disk layout, with files either stored whole or split per model slice.</summary>
     public static ModelDiskLayout Create(ValidatedModelMetadata content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>
-    /// Reads the layout of a torrent's save folder. Files already split into model slices keep their boundaries even if
-    /// the slice size has changed.
+    /// Reads a save folder's layout. The slice size in <see cref="CutFileName"/>, if any, overrides the catalogue
+    /// entry's.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static ModelDiskLayout Open(ValidatedModelMetadata content, bool perSlice, string saveFolder) =>
@@ -52,7 +51,7 @@ internal sealed class ModelDiskLayout
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>Durably records the model slice size at which a folder's files are split, if not yet set.</summary>
+    /// <summary>Durably writes a slice size to <see cref="CutFileName"/>, unless one is recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {
@@ -63,7 +62,7 @@ internal sealed class ModelDiskLayout
             replace: true);
     }
 
-    /// <summary>Creates the layout with files as they are in the torrent.</summary>
+    /// <summary>Creates the layout in which every file is stored whole.</summary>
     public static ModelDiskLayout CreateUncut(Metainfo metainfo) =>
         new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
 

@@ -67,9 +67,7 @@ internal static class ModelSourcePeerFinder
                 h => h.Verified.Contains(s) && !h.Away.Contains(s) || h.Trash.Contains(s))));
     }
 
-    /// <summary>
-    /// Returns the model slices that no other online node stores and serves; all of them if the model is unknown.
-    /// </summary>
+    /// <summary>Returns the slices that no other online node serves; all of them if the model is unknown.</summary>
     public static SliceSet GetSlicesNotHeldByPeers(SwarmCore? core, Entry entry)
     {
         var peers = core?.View?.Find(entry.ModelId)?.Holders
@@ -83,8 +81,8 @@ internal static class ModelSourcePeerFinder
         queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry), cancellation);
 
     /// <summary>
-    /// Returns the model slices that fewer than two other online nodes store. These may also be fetched from the
-    /// model's download origin, if it has one.
+    /// Returns the slices that fewer than two other online nodes store. The node may fetch these from the download
+    /// origin as well as from peers.
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {

@@ -8,9 +8,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo)
 {
-    /// <summary>
-    /// Returns a copy of this metadata for long-term use. To save memory, its torrent piece hashes stay on disk.
-    /// </summary>
+    /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
     public ValidatedModelMetadata Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
 }

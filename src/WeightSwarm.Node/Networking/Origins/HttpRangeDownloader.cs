@@ -42,8 +42,8 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
 }
 
 /// <summary>
-/// Requests a byte range from a download origin once, following redirects. Falls back to the origin's own URL if a
-/// cached redirect target rejects the request.
+/// Downloads byte ranges from a model's download origin, following redirects and caching their targets. If a cached
+/// target fails, the origin is asked again; all other retries are left to the caller.
 /// </summary>
 internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock)
 {

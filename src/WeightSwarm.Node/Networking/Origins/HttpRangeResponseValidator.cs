@@ -29,10 +29,7 @@ internal static class HttpRangeResponseValidator
         };
     }
 
-    /// <summary>
-    /// Returns how many bytes of the response body precede the requested range, as when the server sends the whole
-    /// file.
-    /// </summary>
+    /// <summary>Returns how many body bytes precede the range; 0 unless the server sent the whole file.</summary>
     public static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
         response.StatusCode == HttpStatusCode.OK ? range.First : 0;
 
@@ -78,9 +75,7 @@ internal static class HttpRangeResponseValidator
         };
     }
 
-    /// <summary>
-    /// Whether Hugging Face or a mirror refused the request because the model's terms must be accepted first.
-    /// </summary>
+    /// <summary>Whether the server denied access because the model's terms must be accepted first.</summary>
     public static bool IsGated(HttpResponseMessage response) =>
         response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             && response.Headers.TryGetValues("X-Error-Code", out var codes) && codes.Contains("GatedRepo");
@@ -115,7 +110,7 @@ internal static class HttpRangeResponseValidator
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
         return range.First > MaxSkippedBytes
-            ? WrongFile("the server sends only whole files, and the range starts too far into this one")
+            ? WrongFile("the server sends only whole files, and too much of this file would have to be skipped")
             : null;
     }
 

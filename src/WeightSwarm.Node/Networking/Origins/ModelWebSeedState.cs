@@ -4,9 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>
-/// The state of HTTP downloads of one model from its original server: file URLs and circuit breaker. Thread-safe.
-/// </summary>
+/// <summary>The file URLs and circuit breaker for one model at its download origin. Thread-safe.</summary>
 internal sealed class ModelWebSeedState(
     ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
 {
@@ -29,10 +27,7 @@ internal sealed class ModelWebSeedState(
         return (known.Path, known.Bytes);
     });
 
-    /// <summary>
-    /// The circuit breaker that suspends HTTP downloads of this model after failures. A separate one covers the whole
-    /// server.
-    /// </summary>
+    /// <summary>The circuit breaker for this model alone; <see cref="Server"/> has its own.</summary>
     public WebSeedCircuitBreaker Health { get; } = new();
 
     public MetainfoFileEntry GetFile(int file) => content.Metainfo.Files[file];

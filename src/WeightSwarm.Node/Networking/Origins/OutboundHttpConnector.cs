@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// </summary>
 /// <param name="rule">Evaluated for each connection.</param>
 /// <param name="connector">Opens the connections.</param>
-/// <param name="proxies">Null for a server that the owner did not choose: a proxy resolves host names itself, which
-/// would bypass the rule.</param>
+/// <param name="proxies">Null to connect directly. Pass null unless the owner chose the server, because a proxy
+/// resolves host names itself and so bypasses the rule.</param>
 internal sealed class OutboundHttpConnector(
     Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector, ProxySettings? proxies = null)
 {
@@ -33,12 +33,10 @@ internal sealed class OutboundHttpConnector(
         }
     }
 
-    /// <summary>Connects directly to a server.</summary>
     /// <inheritdoc cref="ResolveAllowedAsync" path="/exception"/>
     public async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         await connector.ConnectAsync(await ResolveAllowedAsync(host, cancellation), port, cancellation);
 
-    /// <summary>Opens a TCP connection to a proxy.</summary>
     /// <inheritdoc cref="ResolveProxyAsync" path="/exception"/>
     public async Task<Stream> ConnectAsync(ProxyEndpoint proxy, CancellationToken cancellation) =>
         await connector.ConnectAsync(await ResolveProxyAsync(proxy, cancellation), proxy.Address.Port, cancellation);

@@ -26,7 +26,7 @@ internal static class TlsCertificateCheck
     private static string Explain(X509ChainStatus[] problems)
     {
         if (problems.Length == 0)
-            return "is for another host: check the URL, and whether this network requires you to sign in first";
+            return "is for another host: check the URL, and whether a Wi-Fi sign-in page intercepts requests";
         if (Array.TrueForAll(problems, problem => problem.Status == X509ChainStatusFlags.NotTimeValid))
             return "has expired or is not valid yet: check this machine's clock, or ask the server's operator to " +
                 "renew it";

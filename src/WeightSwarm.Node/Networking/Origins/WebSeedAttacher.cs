@@ -4,15 +4,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Adds a model's download origin to its torrent as a web seed while it is needed. Each attachment uses a new URL,
-/// because the torrent engine remembers what it found missing at a URL. Not thread-safe.
+/// Attaches a model's download origin to its torrent as a web seed, and detaches it when no longer needed. Each
+/// attachment uses a new URL, because the torrent engine never asks a URL again for a file that was missing there. Not
+/// thread-safe.
 /// </summary>
 internal sealed class WebSeedAttacher(
     WebSeedRegistry origins, WebSeedProxyServer shim, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
-    /// <summary>Whether the origin is a web seed of the torrent now.</summary>
     public bool IsAttached => _token is not null;
 
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>

@@ -7,8 +7,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// A local web seed that proxies download origins for the torrent engines, on 127.0.0.1 behind an unguessable path. An
-/// engine treats any error status as a missing file and follows redirects anywhere, so it is given either exactly the
+/// A reverse proxy between the torrent engines and the download origins, on 127.0.0.1 behind an unguessable path. An
+/// engine treats any error status as a missing file and follows redirects anywhere, so it gets either exactly the
 /// requested range or no response, which makes it retry.
 /// </summary>
 internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : IsolatedWebServer("web-seed")

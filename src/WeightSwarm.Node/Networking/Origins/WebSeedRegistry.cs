@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed record WebSeedWarning(string Origin, string Text);
 
 /// <summary>
-/// Tracks every download origin that this daemon has used, its health, and the secret web seed paths through which the
-/// torrent engines reach it. An origin is not contacted until an engine requests data. Thread-safe.
+/// Tracks the health of download origins, and issues the secret tokens in the <see cref="WebSeedProxyServer"/> URLs
+/// that lead to them. An origin is not contacted until a torrent engine requests data. Thread-safe.
 /// </summary>
 internal sealed class WebSeedRegistry : IDisposable
 {
@@ -93,7 +93,7 @@ internal sealed class WebSeedRegistry : IDisposable
             || model.Health.GetRemainingBackoffMs(now) == 0;
     }
 
-    /// <summary>Describes the status of a catalogue entry's download origin; empty if it has none.</summary>
+    /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
     public string Describe(Entry entry)
     {
         if (entry.Origin.Length == 0) return "";
@@ -101,12 +101,10 @@ internal sealed class WebSeedRegistry : IDisposable
         var now = _clock.Now.MonotonicMs;
         if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
             && model.Health.GetRemainingBackoffMs(now) > 0)
-            return $"not used for {DurationFormatter.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
-                $"{model.Health.Diagnostic?.Detail}";
+            return DescribeBackoff(model.Health.GetRemainingBackoffMs(now), model.Health.Diagnostic);
         if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
-            return $"not used for {DurationFormatter.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
-                $"{server.Health.Diagnostic?.Detail}";
-        return "available: used as a source while too few holders are online; never counts as a copy";
+            return DescribeBackoff(server.Health.GetRemainingBackoffMs(now), server.Health.Diagnostic);
+        return "available: nodes download from it while too few copies are online, but it never counts as a copy";
     }
 
     /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
@@ -131,8 +129,8 @@ internal sealed class WebSeedRegistry : IDisposable
     }
 
     /// <summary>
-    /// Returns the circuit breaker and concurrency limit of the server that hosts a download origin. Each proxy has its
-    /// own, because a server that cannot be reached one way may work another way.
+    /// Returns the circuit breaker and concurrency limit for a download origin's server. They are kept per proxy,
+    /// because a server may be unreachable directly but reachable through a proxy.
     /// </summary>
     internal WebSeedThrottle GetServer(WebSeedUrl origin, ProxyEndpoint? proxy = null) => proxy is null
         ? _servers.GetOrAdd(origin.Server, _ => new WebSeedThrottle())
@@ -153,8 +151,10 @@ internal sealed class WebSeedRegistry : IDisposable
         var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
         return wait > 0 && model.Health.Diagnostic is { } diagnostic
             ? new WebSeedWarning(model.Origin.ToString(),
-                $"{model.Name}: its origin {model.Origin} is not used for {DurationFormatter.FormatCompact(wait)}: " +
-                $"{diagnostic.Detail}")
+                $"{model.Name}: its origin {model.Origin} is {DescribeBackoff(wait, diagnostic)}")
             : null;
     }
+
+    private static string DescribeBackoff(long remainingMs, WebSeedError? error) =>
+        $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {error?.Detail}";
 }

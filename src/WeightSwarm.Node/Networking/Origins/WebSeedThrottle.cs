@@ -3,7 +3,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// <summary>The circuit breaker and concurrency limit for one server that models are downloaded from.</summary>
 internal sealed class WebSeedThrottle : IDisposable
 {
-    /// <summary>Maximum number of concurrent requests from this daemon, across all models.</summary>
+    /// <summary>Maximum number of concurrent requests to one server, across all models.</summary>
     public const int MaxRequests = 4;
 
     public WebSeedCircuitBreaker Health { get; } = new();

@@ -10,7 +10,7 @@ internal sealed class LinkDownPauseCondition(DaemonOptions options) : IPauseCond
             "interface-down",
             options.ListenInterface.Length > 0
                 ? $"while the interface {options.ListenInterface}, which all traffic must use, is missing or down"
-                : $"while the listen address {options.Listen}, which all traffic must use, is on no active interface",
+                : $"while no active interface has the listen address {options.Listen}, which all traffic must use",
             "connect the VPN or network, or change --listen (network.listen) to an interface that " +
             "`ip -brief address` lists");
 }

@@ -2,9 +2,7 @@ using WeightSwarm.Node.Networking.Torrents;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>
-/// Pauses work once the monthly traffic cap is reached. Work resumes next month, or when the cap is raised.
-/// </summary>
+/// <summary>Pauses work from reaching the monthly traffic cap until next month or a higher cap.</summary>
 internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
 {
     public const string Name = "monthly-cap";
@@ -18,7 +16,7 @@ internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : 
             Name,
             $"until {usage.ResetsAt.ToString("d MMMM", CultureInfo.InvariantCulture)}, because the monthly traffic " +
             $"cap of {ByteSize.FormatCompact(usage.CapBytes)} is reached",
-            $"raise it with `weightswarm limits set --monthly {higher}` to continue now",
+            $"raise the cap with `weightswarm limits set --monthly {higher}` to continue now",
             usage.ResetsAt.ToUnixTimeMilliseconds());
     }
 }

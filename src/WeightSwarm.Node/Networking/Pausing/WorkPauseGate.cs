@@ -33,7 +33,7 @@ internal sealed class WorkPauseGate : IDisposable
         }
     }
 
-    /// <summary>Waits until work may proceed.</summary>
+    /// <summary>Completes once no pause is in effect.</summary>
     public Task WaitUntilOpenAsync(CancellationToken cancellation)
     {
         lock (_lock) return _open.Task.WaitAsync(cancellation);

@@ -7,9 +7,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Applies the owner's rate limits across all consumers of bandwidth, such as the daemon's torrent engine and the
-/// temporary ones, and adds their traffic to the monthly total. Times of day are in the machine's time zone.
-/// Thread-safe.
+/// Divides the owner's rate limits among the torrent engines, the relay and other consumers of bandwidth, and adds
+/// their traffic to the monthly total. Times of day are in the machine's time zone. Thread-safe.
 /// </summary>
 internal sealed class BandwidthLimiter : IDisposable
 {
@@ -23,7 +22,7 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly Clock _clock;
     private readonly MonthlyTrafficCounter _monthly;
     private readonly List<RateLimitedConsumer> _members;
-    // Outlives a membership, because a consumer may join again with the same counters.
+    // Kept after a consumer leaves, because a consumer may join again with the same counters.
     private readonly ConditionalWeakTable<IBandwidthConsumer, RecordedTrafficTotals> _counted = [];
     private RateLimitSchedule? _commanded;
 
@@ -55,7 +54,7 @@ internal sealed class BandwidthLimiter : IDisposable
     public EffectiveRateLimits GetCurrentDecision() =>
         Schedule.Evaluate(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
 
-    /// <summary>Stores new rules in place of <see cref="Commanded"/>; they are in force on return.</summary>
+    /// <summary>Replaces the rules set through the CLI; the new ones are stored and in force on return.</summary>
     public Task SetAsync(RateLimitSchedule schedule, CancellationToken cancellation)
     {
         lock (_lock)
@@ -72,9 +71,9 @@ internal sealed class BandwidthLimiter : IDisposable
         JoinAsync(new TorrentBandwidthConsumer(engine), cancellation);
 
     /// <summary>
-    /// Gives a consumer a share of the node's bandwidth limits and counts its traffic, until the result is disposed.
-    /// Dispose the result before closing the consumer, because that reads its byte counts a last time. A consumer that
-    /// joins again must be the same object, or its earlier traffic is counted twice.
+    /// Gives a consumer a share of the rate limits and counts its traffic until the result is disposed of. Disposal
+    /// reads the consumer's byte counts, so close the consumer afterwards. To join again, pass the same object, or its
+    /// earlier traffic is counted twice.
     /// </summary>
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
@@ -195,10 +194,7 @@ internal sealed class BandwidthLimiter : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>
-    /// Remembers how many of a bandwidth consumer's bytes have been added to the monthly traffic total, so that none is
-    /// counted twice. Thread-safe.
-    /// </summary>
+    /// <summary>Adds a consumer's bytes to the monthly total, each only once. Thread-safe.</summary>
     private sealed class RecordedTrafficTotals(MonthlyTrafficCounter monthly)
     {
         private readonly Lock _lock = new();
@@ -216,7 +212,7 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>A consumer with its share of the rate limits and its recently measured transfer rates.</summary>
+    /// <summary>An <see cref="IBandwidthConsumer"/> with its share of the limits and its recent rates.</summary>
     private sealed class RateLimitedConsumer(IBandwidthConsumer consumer, RecordedTrafficTotals counted)
     {
         private (long Up, long Down, long Ms)? _last;

@@ -12,7 +12,7 @@ internal interface IBandwidthConsumer
     Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation);
 }
 
-/// <summary>A torrent engine as a consumer of bandwidth.</summary>
+/// <summary>Lets the <see cref="BandwidthLimiter"/> measure and limit a torrent engine's traffic.</summary>
 internal sealed class TorrentBandwidthConsumer(ITorrentEngine engine) : IBandwidthConsumer
 {
     public async Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)

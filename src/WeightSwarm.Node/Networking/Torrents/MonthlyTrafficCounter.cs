@@ -16,10 +16,9 @@ internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes
     public bool IsCapReached => CapBytes > 0 && Bytes >= CapBytes;
 
     /// <summary>
-    /// The rate limit that slows transfers near the monthly cap, in bytes per second in each direction; 0 if none is
-    /// needed. It keeps traffic from overshooting the cap between measurements, which are a second apart, even if
-    /// libtorrent sends three seconds of traffic in one burst. It has a lower bound, so that the cap is eventually
-    /// reached.
+    /// The rate limit, in bytes per second each way, that prevents overshooting the monthly cap; 0 for none. It is a
+    /// quarter of the remaining bytes, because traffic is measured every second and libtorrent may send three seconds'
+    /// worth in one burst. A floor keeps it from approaching zero before the cap is reached.
     /// </summary>
     public int MaxRate => CapBytes == 0 || (CapBytes - Bytes) / 4 >= int.MaxValue ? 0
         : (int)Math.Max((CapBytes - Bytes) / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));

@@ -34,7 +34,7 @@ internal static class RateLimitAllocator
             result[open[n]] = (int)Math.Max(1, Math.Min(demands[open[n]], left / (open.Count - n)));
             left -= result[open[n]];
         }
-        // What nobody asked for goes to whom it may serve next: those that asked for most.
+        // The engine with the highest demand is the most likely to use the surplus.
         result[open[^1]] += (int)Math.Max(0, left);
         return [.. result];
     }

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Decides when to lift a torrent's peer bans, which is done by re-adding the torrent to the engine. The engine bans a
-/// peer permanently for one bad piece, but that peer may be the only source of the other pieces and will repair its own
-/// copy. Bans stay while other peers send data. The wait doubles whenever lifting them brings no progress.
+/// Decides when to lift a torrent's peer bans by re-adding it to the engine. The engine bans a peer permanently for one
+/// bad piece, although that peer may be the only source and repairs its corrupt data in time. Bans are lifted only
+/// after a period without incoming data, which doubles whenever lifting them brings no progress.
 /// </summary>
 internal sealed class TorrentPeerUnbanScheduler
 {

@@ -41,7 +41,7 @@ internal sealed class TorrentPoller
         {
             if (_reading.IsFaulted) await _reading;
             var status = await _engine.GetStatusAsync(key, cancellation)
-                ?? throw new TorrentEngineException("the torrent is no longer in its engine");
+                ?? throw new TorrentEngineException("the torrent was removed during the download");
             if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
                 throw _createError(await WaitForErrorAsync(key, status.Error));
             yield return status;

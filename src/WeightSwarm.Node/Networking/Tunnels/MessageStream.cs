@@ -29,7 +29,7 @@ internal static class MessageStreamExtensions
         var prefix = new byte[sizeof(uint)];
         await stream.ReadExactlyAsync(prefix, cancellation);
         var length = BinaryPrimitives.ReadUInt32BigEndian(prefix);
-        // These are gRPC's words for it, which GossipStreamErrorClassifier counts as a violation.
+        // This is gRPC's own message, which GossipStreamErrorClassifier counts as a violation.
         if (length > maxBytes) throw new InvalidDataException("Message too large");
         var bytes = new byte[length];
         await stream.ReadExactlyAsync(bytes, cancellation);

@@ -32,12 +32,10 @@ internal sealed class Relay(
     /// <summary>Sets the relay's own limit, in bytes per second; 0 means unlimited.</summary>
     public void SetRate(int rate) => ChangeLimits(limits => limits with { Own = rate });
 
-    /// <summary>Connects a member to another and forwards their bytes until either disconnects.</summary>
-    /// <param name="caller">The authenticated member's connection.</param>
-    /// <param name="target">The member to reach.</param>
-    /// <param name="model">The model that is to be transferred; null for gossip.</param>
-    /// <param name="cancellation">Closes the circuit.</param>
-    /// <returns>The reason for a refusal, or null if the circuit ran.</returns>
+    /// <summary>
+    /// Connects a member to another and forwards their bytes until either disconnects. <paramref name="model"/> is null
+    /// for gossip. Returns the reason if the request is rejected, otherwise null.
+    /// </summary>
     public async Task<string?> RunAsync(
         TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)
     {

@@ -8,8 +8,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Updates whether this node offers to relay traffic as its settings, pause state and reachability change. A node
-/// behind NAT instead stays connected to the relay through which other nodes reach it.
+/// Keeps this node's offer to relay in step with its settings, pause state and reachability. A node behind NAT instead
+/// stays connected to the relay through which other nodes reach it.
 /// </summary>
 internal sealed class RelayLoop(
     RelayPolicy policy, LiveSettings settings, SwarmCoreWorkQueue inbox, Relay relay,

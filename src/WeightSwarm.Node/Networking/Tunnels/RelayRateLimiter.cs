@@ -3,13 +3,13 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// <summary>The order in which a relay at its rate limit serves traffic.</summary>
 internal enum RelayPriority
 {
-    /// <summary>Model data of which other copies exist.</summary>
+    /// <summary>Lowest: data of a model whose slices all have at least two online replicas on other nodes.</summary>
     Normal,
 
-    /// <summary>Data of a model that has a slice with only one online replica.</summary>
+    /// <summary>Middle: data of any other model, which may be about to lose its last replica.</summary>
     LastCopy,
 
-    /// <summary>Gossip: metadata, audits and proofs, which are small and have deadlines.</summary>
+    /// <summary>Highest: metadata, audits and proofs of possession, which are small and have deadlines.</summary>
     Gossip,
 }
 

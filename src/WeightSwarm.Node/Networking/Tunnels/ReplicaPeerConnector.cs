@@ -22,8 +22,8 @@ internal sealed class ReplicaPeerConnector(
     private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4;
     private const long ForgetAfterMs = 5 * 60_000;
 
-    // How long a direct path gets; at most a fifth and a half of a restore's timeout. A holder that accepts gossip
-    // connections nearly always accepts BitTorrent too, so it gets longer.
+    // How long to wait for direct data before tunnelling, capped at 1/5 and 1/2 of a restore's timeout respectively.
+    // A holder that accepts gossip connections nearly always accepts BitTorrent too, so it gets longer.
     private const long GraceMs = 5_000, DialableGraceMs = 15_000;
 
     // This node's router must be open before the holder dials back, and the engine dials only every half second.
@@ -33,14 +33,9 @@ internal sealed class ReplicaPeerConnector(
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
 
     /// <summary>
-    /// Takes the next step in connecting a download to the nodes that store the model. Call it about once a second
-    /// until the download is complete.
+    /// Takes the next step in connecting the torrent <paramref name="key"/> to the nodes that store the
+    /// <paramref name="wanted"/> slices. Call it about once a second until the download is complete.
     /// </summary>
-    /// <param name="engine">The engine that downloads.</param>
-    /// <param name="key">The torrent's key in that engine.</param>
-    /// <param name="model">The model's id.</param>
-    /// <param name="wanted">The slices that the download needs.</param>
-    /// <param name="cancellation">Cancels the calls to the engine.</param>
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {

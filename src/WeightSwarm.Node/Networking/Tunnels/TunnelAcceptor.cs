@@ -19,10 +19,7 @@ internal sealed partial class TunnelAcceptor(
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
     private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
 
-    /// <summary>
-    /// Handles a peer's gossip request for a tunnel (an end-to-end TLS connection) by connecting back in the
-    /// background.
-    /// </summary>
+    /// <summary>Connects back, in the background, to a peer that requested a tunnel over gossip.</summary>
     public void OnOffer(NodeId peer, TunnelOffer offer)
     {
         if (offer.Ticket.Length == TunnelRendezvous.TicketBytes && !options.IsLoopbackOnly)
@@ -83,7 +80,7 @@ internal sealed partial class TunnelAcceptor(
         // A tunnel carries one connection, so its encrypted handshake cannot be retried in plaintext.
         var namesModel = Hash256.TryRead(request.Model.Span, out var model);
         if (namesModel) await engine.Engine.ExpectPeerAsync(model.ToString(), peerAddress, cancellation);
-        // libtorrent takes two peers with the same address and listen port for one, and drops the second. A peer that
+        // libtorrent treats two peers with the same address and listen port as one, and drops the second. A peer that
         // names no model keeps one address, so that the engine notices its repeated attempts.
         if (address.AddressFamily == AddressFamily.InterNetwork)
             socket.Bind(new IPEndPoint(

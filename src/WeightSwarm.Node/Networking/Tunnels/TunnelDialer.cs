@@ -15,9 +15,9 @@ internal sealed partial class TunnelDialer(
     private const int MaxRelaysTried = 3;
 
     /// <summary>
-    /// Returns the nodes through which a tunnel to the target can be opened, best first. The target's own id means
-    /// dialling it directly, and this node's id means asking the target to connect back. Relays follow. For gossip,
-    /// only relays are returned, since a direct gossip stream needs no tunnel.
+    /// Returns the routes to the target, best first. A route is the node that accepts the TCP connection: the target,
+    /// this node (the target connects back) or a relay. Gossip gets only relays, since a direct gossip stream needs no
+    /// tunnel.
     /// </summary>
     public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
     {
@@ -33,8 +33,8 @@ internal sealed partial class TunnelDialer(
     }
 
     /// <summary>
-    /// Opens a tunnel for a BitTorrent connection, or for gossip if <paramref name="model"/> is null. Returns null if
-    /// every route fails. The caller holds a slot of <see cref="TunnelTransport.Quota"/>.
+    /// Opens a tunnel for BitTorrent, or for gossip if <paramref name="model"/> is null. Returns null if all of
+    /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
     public async Task<TunnelConnection?> OpenAsync(NodeId target, Hash256? model, CancellationToken cancellation)
     {
@@ -93,9 +93,9 @@ internal sealed partial class TunnelDialer(
         }
     }
 
-    [LoggerMessage(1042, LogLevel.Debug, "Opened a {Purpose} tunnel to {Target} at {Via}")]
+    [LoggerMessage(1042, LogLevel.Debug, "Opened a {Purpose} tunnel to {Target} via {Via}")]
     private partial void LogOpened(string purpose, string target, string via);
 
-    [LoggerMessage(1043, LogLevel.Debug, "Could not open a tunnel to {Target} at {Via}: {Reason}")]
+    [LoggerMessage(1043, LogLevel.Debug, "Could not open a tunnel to {Target} via {Via}: {Reason}")]
     private partial void LogFailed(string target, string via, string reason);
 }

@@ -37,8 +37,6 @@ internal sealed class TunnelRetrySchedule
     /// </summary>
     public bool IsDue(long graceMs) => UpdatedMs - _quietSinceMs >= graceMs && UpdatedMs >= _retryAtMs;
 
-    /// <summary>
-    /// Records that tunnels to peers were opened for the download, and starts the backoff before the next try.
-    /// </summary>
+    /// <summary>Records that tunnels were opened, and starts the backoff before the next attempt.</summary>
     public void OnOpened() => _retryAtMs = UpdatedMs + Backoff.Compute(MinRetryMs, _attempts++ / 3, MaxRetryMs);
 }

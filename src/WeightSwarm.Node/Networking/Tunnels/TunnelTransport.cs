@@ -40,7 +40,7 @@ internal sealed class TunnelTransport(
             core => (core?.Peers ?? []).Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
                 .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(core, member)).ToList(),
             cancellation);
-        var failure = "it has no address";
+        var failure = "no usable address of that node is known";
         foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))
         {
             try

@@ -33,7 +33,7 @@ internal static class UtpConnectionRejecter
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            // The engine reaches TCP either way.
+            // The engine still falls back to TCP, only later.
         }
     }
 }
