@@ -7,9 +7,8 @@ namespace WeightSwarm.Node.State.Durability;
 /// <summary>The reason why this node cannot download from another.</summary>
 internal enum UnreachableReason
 {
-    /// <summary>The other node is online, but neither can connect to the other, directly or through a relay.</summary>
+    /// <summary>The other node is online, but the two nodes cannot connect, directly or through a relay.</summary>
     NoPath,
-    /// <summary>The other node is offline.</summary>
     Offline,
     /// <summary>This node is not connected to any peer, so the problem may be local.</summary>
     CutOff,

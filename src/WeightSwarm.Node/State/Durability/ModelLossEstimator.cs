@@ -22,7 +22,7 @@ internal sealed class ModelLossEstimator(
     private readonly UnplaceableSliceFinder _unwanted = new(view, now, connectivity);
     private readonly SortedDictionary<(int Target, int MaxCopies, double TransferDays), double[]> _solved = [];
 
-    /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if any part has no replica.</summary>
+    /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if a slice has no replica.</summary>
     public double Compute(ModelReplicationSnapshot model)
     {
         var target = model.GetTarget(view.Policy);

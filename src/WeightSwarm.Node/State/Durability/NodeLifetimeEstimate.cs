@@ -17,10 +17,7 @@ internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double 
 /// <param name="Record">The observations.</param>
 internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLifetimeObservations Record)
 {
-    /// <summary>
-    /// The mean time in days that a node is assumed to stay in the network until that is measured. In the estimate, the
-    /// assumption weighs as much as this many observed node-days.
-    /// </summary>
+    /// <summary>The prior: one departure in this many node-days, which is also the assumed mean lifetime.</summary>
     public const double AssumedDays = 180;
 
     /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>
@@ -33,12 +30,11 @@ internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLi
         return new NodeLifetimeEstimate(Math.Min(days, MaxDays), isMeasured, record);
     }
 
-    /// <summary>Formats the estimate: "a node stays 312 days on average (measured from 40 nodes …)".</summary>
+    /// <summary>Formats the estimate for users, saying whether it is measured or assumed.</summary>
     public string Describe() => IsMeasured
-        ? FormatInvariant(
-            $"a node stays {Days:0} days on average (measured from {Record.Nodes} nodes over {Record.Days:0} days, ")
-            + FormatInvariant($"of which {Record.Departed} left)")
-        : FormatInvariant($"a node stays {AssumedDays:0} days on average (assumed: not enough data yet to measure it)");
-
-    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+        ? FormattableString.Invariant($"a node stays in the network {Days:0} days on average (measured from ") +
+            FormattableString.Invariant($"{Record.Nodes} nodes over {Record.Days:0} days, of which ") +
+            FormattableString.Invariant($"{Record.Departed} left)")
+        : FormattableString.Invariant(
+            $"a node stays in the network {AssumedDays:0} days on average (assumed: too little data to measure it)");
 }

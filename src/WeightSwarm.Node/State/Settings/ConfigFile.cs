@@ -69,7 +69,7 @@ internal sealed class ConfigFile
     {
         if (text.Contains('\0', StringComparison.Ordinal))
         {
-            AddFault(0, "", "the file is not UTF-8 text: save it with that encoding");
+            AddFault(0, "", "the file is not UTF-8 text: save it as UTF-8");
             return;
         }
         // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.

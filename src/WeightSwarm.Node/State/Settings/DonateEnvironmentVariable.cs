@@ -3,9 +3,9 @@ namespace WeightSwarm.Node.State.Settings;
 /// <summary>Parses WEIGHTSWARM_DONATE, a comma-separated list of PATH=SIZE, or SIZE for the default folder.</summary>
 internal static class DonateEnvironmentVariable
 {
-    private const string Form = "write PATH=SIZE, such as /data=500GB, with commas between donations";
+    private const string Form = "write PATH=SIZE, such as /data=500GB, with commas between folders";
 
-    /// <summary>Returns the donations as written, with an empty path for the default folder, and any errors.</summary>
+    /// <summary>Returns each path (empty for the default folder) with its unparsed size, and any errors.</summary>
     public static (List<(string Path, string Size)> Donations, List<string> Problems) Parse(string text)
     {
         var (donations, problems) = (new List<(string Path, string Size)>(), new List<string>());
@@ -14,9 +14,9 @@ internal static class DonateEnvironmentVariable
             var at = entry.LastIndexOf('=');
             var (path, size) = (Normalise(entry[..Math.Max(0, at)].TrimEnd()), entry[(at + 1)..].TrimStart());
             if (at < 0 ? SettingValueType.Size.Read(size) is null : !Path.IsPathRooted(path))
-                problems.Add($"'{entry}' is not a donation: {Form}");
+                problems.Add($"'{entry}' is not an absolute path with a size: {Form}");
             else if (donations.Exists(other => other.Path == path))
-                problems.Add($"'{entry}' repeats a folder: give each folder one size");
+                problems.Add($"'{entry}' names a folder that is already listed: list each folder once");
             else donations.Add((path, size));
         }
         return (donations, problems);

@@ -13,7 +13,7 @@ internal sealed class InviteEnvironmentVariables(Func<string, string?> environme
 
     private const int MaxFileBytes = 64 * 1024;
 
-    /// <summary>The name of the variable that gives the invite; null if neither is set.</summary>
+    /// <summary>The variable that is set, <see cref="InviteFile"/> or else <see cref="Invite"/>; or null.</summary>
     public string? Source => IsSet(InviteFile) ? InviteFile : IsSet(Invite) ? Invite : null;
 
     /// <summary>Extra peer addresses to dial when joining, as with <c>network join --at</c>.</summary>
@@ -28,7 +28,7 @@ internal sealed class InviteEnvironmentVariables(Func<string, string?> environme
         else if (BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes)
             return NetworkInvite.Parse(Encoding.UTF8.GetString(bytes), out problem);
         else if (path.Contains("wsw1", StringComparison.OrdinalIgnoreCase))
-            problem = $"its value must be the path of a file; put the invite itself in {Invite}";
+            problem = $"the value is an invite, not the path of a file; set {Invite} to it instead";
         else if (FileAccessCheck.IsReadDenied(path))
             problem = FormattableString.Invariant(
                 $"user {FileOwner.CurrentUserId} may not read {path}; make that user its owner");

@@ -91,7 +91,7 @@ public sealed class NodeSettings
             : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
     }
 
-    /// <summary>Adds the donations from WEIGHTSWARM_DONATE, overriding file entries for the same folders.</summary>
+    /// <summary>Adds the folders in WEIGHTSWARM_DONATE, replacing their [[donations]] sections, if any.</summary>
     private void AddDonationsFromEnvironment()
     {
         var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);
@@ -117,7 +117,7 @@ public sealed class NodeSettings
     private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) => ParseValue(
         setting, entry.Item, entry.Texts, new SettingLocation(SettingSource.File, _file.Path, entry.Line));
 
-    /// <summary>Parses a setting's raw text values. If one is invalid, records an error and returns null.</summary>
+    /// <summary>Parses a setting's values. If one is invalid, records an error and returns null.</summary>
     private SettingValue? ParseValue(Setting setting, int item, ImmutableArray<string> texts, SettingLocation place)
     {
         var values = texts.Select(setting.Kind.Read).ToList();

@@ -18,8 +18,8 @@ internal static class SettingNameSuggester
     }
 
     /// <summary>
-    /// Computes how far a mistyped name is from a setting's name. The right key in the wrong section counts as close,
-    /// as does a substring such as "up".
+    /// Computes the edit distance to a setting's name or key. It is at most 1 if one key contains the other, as
+    /// "upload" contains "up".
     /// </summary>
     private static int ComputeDistance(Setting setting, string wanted, string key)
     {

@@ -67,9 +67,7 @@ public static class SettingTable
         Flag = "--local-origins",
     };
 
-    /// <summary>
-    /// Whether this node checks that its models are still available from the URLs that they came from.
-    /// </summary>
+    /// <summary>Whether this node checks that its models are still at their download origins.</summary>
     public static Setting WatchOrigins { get; } = new(
         "network.watch-origins", SettingValueType.Boolean, "true",
         "Check once a week whether the models on this node are still available from their origins")
@@ -92,8 +90,8 @@ public static class SettingTable
     /// <summary>The address and port at which the dashboard is served to other machines.</summary>
     public static Setting DashboardListen { get; } = new(
         "dashboard.listen", SettingValueType.ListenEndPoint, "",
-        "Address and port that serve the dashboard and metrics to other machines, behind a login; a port alone means " +
-        "all addresses; disabled if not set")
+        "Listen address and port for opening the dashboard and metrics from other machines, behind a login; give " +
+        "only a port to listen on all addresses; disabled if not set")
     {
         Variable = "WEIGHTSWARM_DASHBOARD_LISTEN",
         Flag = "--dashboard-listen",
@@ -114,7 +112,8 @@ public static class SettingTable
     /// <summary>Additional host names that the remote dashboard accepts.</summary>
     public static Setting DashboardHosts { get; } = new(
         "dashboard.hosts", SettingValueType.Host, "",
-        "Host names that the dashboard accepts besides that of its URL, IP addresses and local names such as nas.local")
+        "Extra host names for the dashboard; it always accepts the host in its URL, IP addresses and local names " +
+        "such as nas.local")
     {
         Variable = "WEIGHTSWARM_DASHBOARD_HOSTS",
         IsList = true,
@@ -177,7 +176,7 @@ public static class SettingTable
     /// <summary>The time windows in which the rate limits of a schedule section apply.</summary>
     public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
         "when", SettingValueType.Times, "mon-fri 08:00-18:00",
-        "When this section's rates apply, in this machine's local time; the section may be repeated") with
+        "Local times at which this section's rates apply; the section may be repeated") with
     {
         IsList = true,
         IsRequired = true,
@@ -186,12 +185,12 @@ public static class SettingTable
     /// <summary>Overrides <see cref="Upload"/> during the scheduled times.</summary>
     public static Setting ScheduleUpload { get; } = CreateScheduleSetting(
         "upload", SettingValueType.Rate, "500 kB/s",
-        "Maximum upload rate at these times; if not set, the same as at other times");
+        "Maximum upload rate during this section's times; if not set, the usual limit applies");
 
     /// <summary>Overrides <see cref="Download"/> during the scheduled times.</summary>
     public static Setting ScheduleDownload { get; } = CreateScheduleSetting(
         "download", SettingValueType.Rate, "2 MB/s",
-        "Maximum download rate at these times; if not set, the same as at other times");
+        "Maximum download rate during this section's times; if not set, the usual limit applies");
 
     /// <summary>Whether this node relays for members that cannot reach each other.</summary>
     public static Setting Relay { get; } = new(
@@ -226,7 +225,7 @@ public static class SettingTable
     /// <summary>The folder in which disk space is donated to the network.</summary>
     public static Setting DonationPath { get; } = new(
         "donations.path", SettingValueType.Folder, "",
-        "The donation folder, which must exist; defaults to 'donation' in the state folder")
+        "The donated folder, which must exist; defaults to 'donation' in the state folder")
     {
         Example = "/mnt/disk2/weightswarm",
         IsRepeated = true,
@@ -253,10 +252,11 @@ public static class SettingTable
         IsLive = true,
     };
 
-    /// <summary>The proxy for requests to Hugging Face or a mirror that the owner chose.</summary>
+    /// <summary>The proxy for requests to Hugging Face or the owner's mirror.</summary>
     public static Setting HubProxy { get; } = new(
         "hub.proxy", SettingValueType.Proxy, "",
-        "Proxy for requests to Hugging Face or your mirror, used when the command's HTTPS_PROXY is not set")
+        "Proxy for requests to Hugging Face or your mirror; HTTPS_PROXY in the shell where you add a model takes " +
+        "precedence")
     {
         Variable = "WEIGHTSWARM_HUB_PROXY",
         Example = "http://proxy.example.org:3128",
@@ -274,7 +274,8 @@ public static class SettingTable
     /// <summary>The Hugging Face server to which requests for uncatalogued models go; unset to reject them.</summary>
     public static Setting HubFallback { get; } = new(
         "hub.fallback", SettingValueType.ServerUrl, "",
-        "Hub to which the local endpoint forwards requests for models and files that are not in the catalogue")
+        "Hugging Face server or mirror to which this node forwards your programs' requests for models and files " +
+        "that are not in the catalogue")
     {
         Variable = "WEIGHTSWARM_HUB_FALLBACK",
         IsLive = true,

@@ -14,7 +14,7 @@ internal static partial class TomlErrorExplainer
     public static string Explain(string line, string message)
     {
         if (line.Contains(ReplacementChar, StringComparison.Ordinal))
-            return "the line contains a character that is not valid UTF-8: save the file with that encoding";
+            return "the line contains a character that is not valid UTF-8: save the file as UTF-8";
         if (line.Any(c => c != ' ' && char.GetUnicodeCategory(c) == UnicodeCategory.SpaceSeparator))
             return "the line contains a non-standard space, as is common in text copied from web pages: retype it";
         if (message.Contains("already defined", StringComparison.Ordinal))

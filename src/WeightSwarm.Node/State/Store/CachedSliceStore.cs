@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class CachedSliceStore(
     Database database, LocalModelFolderStore models, LocalCatalogueEntryStore entries)
 {
-    // The key prefix in the meta table. The value has a slice index and its last read for each marked slice.
+    // The key prefix in the meta table. The value lists the index and last read time of each cached slice.
     private const string Prefix = "cached:";
     private const int MarkBytes = sizeof(int) + sizeof(long);
 

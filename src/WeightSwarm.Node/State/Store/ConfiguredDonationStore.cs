@@ -7,11 +7,9 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record ConfigFileDonation(Guid Id, long Bytes);
 
 /// <summary>
-/// The quota that the WEIGHTSWARM_DONATE environment variable last specified for a donated folder, whether or not it
-/// could be applied.
+/// The quota that WEIGHTSWARM_DONATE last specified for a donated folder, whether or not it could be applied.
+/// <c>Superseded</c> is the quota from an earlier CLI command that it overrides but has not yet replaced, if any.
 /// </summary>
-/// <param name="Bytes">The size.</param>
-/// <param name="Superseded">A size set by an earlier command that is still to be replaced; null if none.</param>
 internal sealed record EnvironmentDonationSize(long Bytes, long? Superseded);
 
 /// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>

@@ -86,8 +86,8 @@ internal sealed class ContentAddressedStore
     }
 
     /// <summary>
-    /// Passes verified content to a function in a pooled buffer, to which the result must not refer. Returns null on
-    /// any failure; <see cref="Read"/> gives the reason.
+    /// Reads verified content into a pooled buffer and calls <paramref name="use"/>, which must not keep the buffer.
+    /// Returns null on any failure; <see cref="Read"/> gives the reason.
     /// </summary>
     public T? Use<T>(Hash256 hash, Func<ReadOnlyMemory<byte>, T?> use) where T : class
     {

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.State.Store;
 /// set aside. Replicas listed in the new database are re-verified before they are trusted.
 /// </summary>
 /// <remarks>
-/// The new file is complete before the corrupt one is touched, and has the backup's name until the final rename. A
-/// crash between steps therefore leaves a file that the next start finds.
+/// The replacement is completed at the backup's path before the corrupt file is touched, so that after a crash the next
+/// start finds it there.
 /// </remarks>
 internal static class CorruptDatabaseRecovery
 {
@@ -46,8 +46,8 @@ internal static class CorruptDatabaseRecovery
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
             throw new DatabaseCorruptException(
-                path, damage.Detail, $"It cannot be set aside: {e.Message.TrimEnd('.')}. Check the disk, the free " +
-                "space and the permissions of its folder, and start the daemon again", e);
+                path, damage.Detail, $"The file cannot be replaced: {e.Message.TrimEnd('.')}. Check the disk, the " +
+                "free space and the permissions of its folder, and start the daemon again", e);
         }
     }
 
@@ -85,8 +85,8 @@ internal static class CorruptDatabaseRecovery
     }
 
     /// <summary>
-    /// Marks all replicas in a recovered database as unverified: donated folders are read again before their contents
-    /// are advertised, and model slices in the owner's own files are marked suspect.
+    /// Makes the node re-verify all replicas before it advertises them, both in donated folders and in the user's own
+    /// files.
     /// </summary>
     private static void MarkUnverified(string copy, DatabaseRecoveryInfo rescue)
     {

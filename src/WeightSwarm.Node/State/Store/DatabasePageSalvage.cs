@@ -27,11 +27,9 @@ internal static class DatabasePageSalvage
     ];
 
     /// <summary>
-    /// Copies the readable rows of the tables <c>membership</c>, <c>donation</c>, <c>label</c> and <c>record</c> from a
-    /// damaged database file into a working database.
+    /// Copies the readable rows of <see cref="_tables"/> into a new, empty database, without modifying the corrupt
+    /// file.
     /// </summary>
-    /// <param name="damaged">The corrupt file, which is not modified.</param>
-    /// <param name="database">The new, empty database.</param>
     internal static void Salvage(string damaged, Database database)
     {
         var (scratch, head) = (database.FilePath + "-pages", database.FilePath + "-head");
@@ -53,8 +51,8 @@ internal static class DatabasePageSalvage
     }
 
     /// <summary>
-    /// Creates a database that defines only the given table, without constraints, since their indexes would need pages
-    /// of their own.
+    /// Creates a database at <paramref name="head"/> whose first page defines only the given table. Constraints are
+    /// omitted, because their indexes would refer to pages that the corrupt file uses for other data.
     /// </summary>
     private static void WriteHead(string head, SqlSession session, string table)
     {

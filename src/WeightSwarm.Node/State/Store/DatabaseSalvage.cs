@@ -30,7 +30,7 @@ internal static class DatabaseSalvage
         {
             DatabasePageSalvage.Salvage(damaged, database);
         }
-        // A donation being returned is removed once the store lists nothing in it, which is now true of all.
+        // A donated folder that is being returned is removed once it lists no replicas, and none are listed yet.
         database.Write("UPDATE donation SET is_returning = 0");
     }
 

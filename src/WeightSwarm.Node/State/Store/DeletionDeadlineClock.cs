@@ -1,10 +1,10 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The clock for deadlines after which weights are deleted: the owner's deadlines and the trash retention period. It
-/// follows the wall clock, but a jump (or downtime, which looks the same) counts only once peers confirm the new time.
-/// A wrong system clock can therefore delay a deletion but not bring it forward. All values are milliseconds.
-/// Thread-safe.
+/// A clock that is protected against wrong system time, for deadlines that delete data: those that the owner sets, and
+/// the trash retention period. It follows the wall clock, but ignores a jump (or downtime, which looks the same) until
+/// peers confirm the new time. A wrong clock can therefore delay a deletion but not bring it forward. All values are
+/// milliseconds. Thread-safe.
 /// </summary>
 internal sealed class DeletionDeadlineClock
 {
@@ -66,7 +66,7 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>Converts a time on this clock to Unix milliseconds by the current wall clock; at least 1.</summary>
+    /// <summary>Converts a stored deadline to Unix milliseconds (at least 1), for display.</summary>
     public long? ToUnixMs(long? storedMs)
     {
         lock (_lock)
@@ -76,7 +76,9 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>Catches up with the wall clock if peers confirm it, and periodically saves the time.</summary>
+    /// <summary>
+    /// Applies the jumps ignored so far if peers confirm the system time, and periodically calls <see cref="Flush"/>.
+    /// </summary>
     /// <param name="confirmedUnixMs">The wall clock reading that peers agree with; null if they do not.</param>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
     public void Update(long? confirmedUnixMs)
@@ -95,7 +97,7 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>Saves this clock's time if a deletion deadline is pending; otherwise writes nothing.</summary>
+    /// <summary>Saves the current time if a deadline is pending, so that a restart continues from it.</summary>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
     public void Flush()
     {

@@ -53,8 +53,9 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
     });
 
     /// <summary>
-    /// Returns the expected range of the counter in a donated folder's marker file, which is used to detect rollbacks;
-    /// 0 at first. The bounds differ only while the file is being rewritten, or after that was interrupted.
+    /// Returns the range of generation numbers expected in a donated folder's marker file; 0 at first. A lower number
+    /// reveals a folder restored from a snapshot. The bounds differ only while the file is being rewritten, or after
+    /// that was interrupted.
     /// </summary>
     public (long Min, long Max) GetGenerations(Guid id) => database.Read(session =>
     {
@@ -63,10 +64,7 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
         return (Math.Min(max, session.GetMeta(GetMinGenerationKey(id)) ?? max), max);
     });
 
-    /// <summary>
-    /// Durably saves the expected range of the counter in a donated folder's marker file, which is used to detect
-    /// rollbacks.
-    /// </summary>
+    /// <summary>Durably saves the range that <see cref="GetGenerations"/> returns.</summary>
     public void SaveGenerations(Guid id, long min, long max) => database.Write(session =>
     {
         session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);
@@ -78,9 +76,7 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
 
     public bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
 
-    /// <summary>
-    /// Forgets a donated folder and everything recorded about its models, including pending deletions.
-    /// </summary>
+    /// <summary>Deletes a donated folder's rows and those of its models, including pending deletions.</summary>
     public void Delete(Guid id) => database.Write(session =>
     {
         foreach (var key in ListModels(session, id)) models.Remove(session, key);

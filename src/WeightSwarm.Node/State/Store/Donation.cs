@@ -6,9 +6,9 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="QuotaBytes">Maximum size of its contents, counted in allocated blocks.</param>
 /// <param name="ReserveBytes">Space on the volume to leave free for the owner.</param>
 /// <param name="CreatedMs">Unix milliseconds.</param>
-/// <param name="Returning">Whether it is being returned: it accepts nothing new, and its replicas are handed
-/// over.</param>
-/// <param name="Drain">Set once its disk is no longer trusted; otherwise null.</param>
+/// <param name="Returning">Whether the owner is taking it back: it accepts nothing new, and its replicas move to
+/// other nodes.</param>
+/// <param name="Drain">The evacuation of its replicas after a disk failure; null if the disk is healthy.</param>
 internal sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning,
     FailedDiskEvacuation? Drain = null)
@@ -19,7 +19,7 @@ internal sealed record Donation(
     /// </summary>
     public long? DeadlineMs { get; init; }
 
-    /// <summary>Returns a copy with new limits, cancelling any return to the owner or failed-disk evacuation.</summary>
+    /// <summary>Returns a copy with new limits that is neither being returned nor evacuated.</summary>
     public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
     {
         QuotaBytes = quotaBytes,

@@ -19,7 +19,6 @@ internal sealed class FailureDomainLabelStore(Database database)
         row => new FailureDomainLabels(row.GetString(0), row.GetString(1), (uint)row.GetInt64(2), row.GetString(3))))
         ?? FailureDomainLabels.None;
 
-    /// <summary>Durably replaces the node's failure domain labels.</summary>
     public void Save(FailureDomainLabels labels) => database.Write(session => session.Execute(
         "INSERT OR REPLACE INTO label (id, operator, site, asn, country) VALUES (1, $operator, $site, $asn, $country)",
         ("$operator", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),

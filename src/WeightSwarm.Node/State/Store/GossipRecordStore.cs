@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
 
 /// <summary>A signed gossip record that this node has accepted, in its stored form. Immutable.</summary>
-/// <param name="Register">The record's register.</param>
+/// <param name="Register">The record's author, kind and subject.</param>
 /// <param name="Seq">The author's sequence number.</param>
 /// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
 /// <param name="Envelope">The bytes as received.</param>

@@ -5,8 +5,8 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Caches the info-hashes of a stored hybrid .torrent in a file beside it, which more than halves the hashing at
-/// startup. The file holds the v2, v1 and v1-only info-hashes, then the SHA-256 of those and of the .torrent's own
-/// hash. A missing or damaged file only costs the time to compute them again.
+/// startup. The file holds the torrent's v2 and v1 info-hashes, the info-hash of its v1-only variant, and a checksum
+/// that also covers the .torrent's SHA-256. A missing or damaged file only costs the time to compute them again.
 /// </summary>
 internal static class InfoHashCacheFile
 {

@@ -17,7 +17,6 @@ internal sealed class LocalCatalogueEntryStore(Database database)
     /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
     internal ImmutableDictionary<Hash256, Entry> Snapshot => _cache ?? Load();
 
-    /// <summary>Returns the locally stored catalogue entry of a model, or null.</summary>
     public Entry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
 
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>

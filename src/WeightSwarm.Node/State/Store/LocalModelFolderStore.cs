@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores where each model's files are and which of its parts (slices) are verified. Every change is on disk before the
-/// call returns, so whatever is advertised afterwards survives a crash. Thread-safe.
+/// Stores where each model's files are and which of its slices are verified. Every change is on disk before the call
+/// returns, so whatever is advertised afterwards survives a crash. Thread-safe.
 /// </summary>
 internal sealed class LocalModelFolderStore(Database database, TimeProvider time)
 {
@@ -44,7 +44,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             .ConvertAll(row => ToLocalModel(row, slices[row.Id], files[row.Id]));
     });
 
-    /// <summary>Finds a local model; null if it is not recorded in that folder.</summary>
+    /// <summary>Returns the record of a model in one folder; null if there is none.</summary>
     public LocalModelFolder? Find(LocalModelKey key) => database.Read(session =>
     {
         var rows = session.Query(
@@ -54,9 +54,8 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     });
 
     /// <summary>
-    /// Records a model's folder, with no data verified yet; <paramref name="donation"/> is null for the owner's own
-    /// files. If the folder is already recorded, it keeps its verified slices and its donation id. The recorded sizes,
-    /// modification times and inodes of its files are replaced.
+    /// Adds a model's folder with no verified slices; if it is already recorded, replaces only its file fingerprints.
+    /// <paramref name="donation"/> is the donated folder's id, or null for the user's own files.
     /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
         database.Write(session =>
@@ -152,7 +151,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
         return ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
     });
 
-    /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
+    /// <summary>Replaces the fingerprints of the user's own files in a model's folder.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) =>
         database.Write(session => ReplaceFiles(session, key, files));
@@ -204,5 +203,5 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     }
 
     private static InvalidOperationException CreateUnknownModelError(LocalModelKey key) =>
-        new($"the model {key.Model} is not recorded in {key.Folder}");
+        new($"the database lists no folder {key.Folder} for the model {key.Model}");
 }

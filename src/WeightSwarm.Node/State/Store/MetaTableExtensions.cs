@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Reads and writes values in the <c>meta</c> table.</summary>
+/// <summary>Accesses <c>meta</c>, the key-value table for state that has no table of its own.</summary>
 internal static class MetaTableExtensions
 {
     private const string Select = "SELECT value FROM meta WHERE key = $key";

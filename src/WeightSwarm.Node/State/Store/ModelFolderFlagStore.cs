@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A durable flag or value attached to a local model's folder. The names are persisted.</summary>
+/// <summary>The key of a flag or value stored for a local model's folder. The names are persisted.</summary>
 internal enum ModelFolderFlag
 {
     /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
@@ -11,9 +11,9 @@ internal enum ModelFolderFlag
     Delete,
     /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
     Handover,
-    /// <summary>A bitmap of the slices that became incomplete when the model's slice size changed.</summary>
+    /// <summary>Its value is a bitmap of the slices that are only partly present after a slice size change.</summary>
     Partial,
-    /// <summary>The model's original slice size in pieces, recorded when the slice size first changes.</summary>
+    /// <summary>Its value is the slice size, in pieces, that the folder had before the first change.</summary>
     Cut,
 }
 

@@ -11,7 +11,8 @@ internal sealed record MonthTraffic(int Month, long Bytes, long RelayedBytes)
 
 /// <summary>The monthly traffic total, with the data needed to undo a month rollover caused by a wrong clock.</summary>
 /// <param name="Current">The month that the clock shows.</param>
-/// <param name="Previous">The month that the clock showed before, including all traffic since; null if none.</param>
+/// <param name="Previous">The total to restore if the clock returns to the previous month; null if none. It keeps
+/// counting traffic.</param>
 /// <param name="ChangedMs">When the month last changed, in Unix milliseconds.</param>
 internal sealed record MonthlyTrafficState(MonthTraffic Current, MonthTraffic? Previous, long ChangedMs);
 
@@ -21,11 +22,9 @@ internal sealed class MonthlyTrafficStore(Database database)
     private const string Current = "traffic", Previous = "traffic_previous", ChangedKey = "traffic_changed_ms",
         CapKey = "traffic_cap";
 
-    /// <summary>Returns the saved monthly traffic totals, or null if there are none.</summary>
     public MonthlyTrafficState? Get() => database.Read(session => ReadMonth(session, Current) is { } current
         ? new MonthlyTrafficState(current, ReadMonth(session, Previous), session.GetMeta(ChangedKey) ?? 0) : null);
 
-    /// <summary>Durably saves the monthly traffic totals.</summary>
     public void Save(MonthlyTrafficState state) => database.Write(session =>
     {
         WriteMonth(session, Current, state.Current);

@@ -60,7 +60,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
 
     /// <summary>
     /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's rules
-    /// and catalogue entries are archived and restored on rejoining, because no other node may have them.
+    /// and catalogue entries are archived and restored on rejoining, because this node might have the only copy.
     /// </summary>
     public void Replace(NetworkMembershipChange change) => database.Write(session =>
     {
@@ -96,16 +96,13 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
     /// <summary>
-    /// Whether an invite to this network from an environment variable has ever been applied, even if the node was
-    /// already a member or has left since.
+    /// Whether WEIGHTSWARM_INVITE or WEIGHTSWARM_INVITE_FILE has ever been applied for this network, even if the node
+    /// was already a member or has left since.
     /// </summary>
     public bool IsConfigured(NetworkId network) =>
         database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
 
-    /// <summary>
-    /// Durably records that an invite to this network from an environment variable has been applied. The record is kept
-    /// after the node leaves the network.
-    /// </summary>
+    /// <summary>Durably sets <see cref="IsConfigured"/>, which stays set after the node leaves.</summary>
     public void SetConfigured(NetworkId network) =>
         database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
 

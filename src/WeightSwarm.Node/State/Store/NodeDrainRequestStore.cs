@@ -6,10 +6,9 @@ namespace WeightSwarm.Node.State.Store;
 /// for never.</param>
 internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 
-/// <summary>Stores the owner's request to drain the node (move all its replicas to other nodes). Thread-safe.</summary>
+/// <summary>Stores the <see cref="NodeDrainRequest"/>, if any. Thread-safe.</summary>
 internal sealed class NodeDrainRequestStore(Database database)
 {
-    /// <summary>Returns the owner's drain request, or null if the node is not being drained.</summary>
     public NodeDrainRequest? Get() => database.Read(session => session.QueryOne(
         "SELECT since_ms, deadline_ms FROM drain",
         row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));

@@ -111,23 +111,17 @@ internal sealed class NodeStore : IDisposable
     public LocalCatalogueEntryStore Entries { get; }
     public CatalogueSubmissionStore Offers { get; }
     public ImportHashCache Ingest { get; }
-    /// <summary>The peers to dial at startup.</summary>
     public KnownPeerStore Peers { get; }
-    /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public PeerReputationStore Reputation { get; }
     public ConfiguredDonationStore ConfiguredDonations { get; }
     public NotificationStore Notices { get; }
     public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
     public FailureDomainLabelStore Labels { get; }
-    /// <summary>Test restore results.</summary>
     public TestRestoreStore Drills { get; }
     public ReplicaCountHistoryStore CopyHistory { get; }
-    /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
     public ScrubStateStore Scrubs { get; }
-    /// <summary>Model slices that the node no longer keeps but has not yet deleted from disk.</summary>
     public SliceTrashStore Trash { get; }
-    /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
     internal DeletionDeadlineClock Deadlines { get; }
 
     public NodeDrainRequestStore Drain { get; }
@@ -137,12 +131,9 @@ internal sealed class NodeStore : IDisposable
 
     public MonthlyTrafficStore MonthlyTraffic { get; }
 
-    /// <summary>How long each of the owner's volumes has been short of free space.</summary>
     public LowDiskSpaceDurationStore Shortages { get; }
-    /// <summary>The owner's rules for which models not to host.</summary>
     public DeclineRuleStore Declines { get; }
     public PeerChurnStatisticsStore Lifetimes { get; }
-    /// <summary>The results of this node's audits of others.</summary>
     public AuditResultStore Audits { get; }
     public NoLongerSharedModelStore Unshared { get; }
 
@@ -158,15 +149,12 @@ internal sealed class NodeStore : IDisposable
     public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
         _irreplaceableChanged.WaitAsync(timeout, cancellation);
 
-    /// <summary>Replaces the backup with a new one, if that is intact. Does not block reads or writes.</summary>
+    /// <summary>Makes and verifies a backup, then replaces the old one. Does not block reads or writes.</summary>
     /// <exception cref="DatabaseCorruptException">The database is corrupt.</exception>
     /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
-    /// <summary>
-    /// Clears the record of a database recovery and deletes the corrupt file. Called once the recovery has been
-    /// reported to the owner for long enough.
-    /// </summary>
+    /// <summary>Clears <see cref="Rescue"/>, which ends the warning, and deletes the corrupt files.</summary>
     public void ClearRescue()
     {
         CorruptDatabaseRecovery.Clear(_database);

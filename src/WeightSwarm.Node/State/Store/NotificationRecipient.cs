@@ -30,7 +30,7 @@ internal sealed record NotificationRecipient(string Address, bool IsHeartbeat = 
     public string Name => Kind == NotificationChannel.Webhook && new Uri(Address) is var url
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
 
-    /// <summary>The complete address for its owner, with "***" in place of a webhook's password.</summary>
+    /// <summary>The full address with a webhook's password masked. Show it only to the node's owner.</summary>
     public string MaskedAddress => UrlPasswordRedactor.Mask(Address);
 
     /// <summary>Parses an address; returns null if it is invalid.</summary>

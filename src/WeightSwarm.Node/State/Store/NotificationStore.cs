@@ -61,7 +61,6 @@ internal sealed class NotificationStore(Database database)
             .FirstOrDefault(NotificationHistory.Empty);
     });
 
-    /// <summary>Durably replaces a recipient's notification history.</summary>
     public void Save(string address, NotificationHistory history) => database.Write(session =>
     {
         session.Execute(

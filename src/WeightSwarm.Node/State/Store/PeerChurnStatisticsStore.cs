@@ -6,22 +6,20 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Computes statistics on how long peers stay in the network. A peer counts from its second day, since many join only
-/// briefly. It counts as departed after 30 days of absence, so the statistics end 30 days before this node's last
-/// contact with any peer. They do not advance while this node is off. Thread-safe.
+/// briefly, and has departed after 30 days of absence. The latest 30 days are therefore left out. They are measured
+/// back from the last contact with any peer, so the statistics do not advance while this node is off. Thread-safe.
 /// </summary>
 internal sealed class PeerChurnStatisticsStore(Database database)
 {
     private const long DayMs = 86_400_000;
 
-    /// <summary>
-    /// SQL for the time in milliseconds that a node was observed, up to $until and excluding its first day.
-    /// </summary>
+    /// <summary>SQL for the milliseconds from a peer's second day to its last contact or the cut-off.</summary>
     private const string ObservedMsSql = "max(0, min(last_ms, $until) - first_ms - $day)";
 
-    /// <summary>Loads the observations of how long nodes stay in the network.</summary>
-    /// <param name="startedMs">The start of this run, Unix milliseconds.</param>
-    /// <param name="nowMs">The current time. For the first two lease renewal intervals of a run, the previous run's
-    /// window applies.</param>
+    /// <summary>
+    /// Loads the observations. Early in a run (two lease renewal intervals), before all peers have been heard from, the
+    /// cut-off stays where the previous run left it. Times are Unix milliseconds.
+    /// </summary>
     public NodeLifetimeObservations Load(long startedMs, long nowMs)
     {
         var isSettled = nowMs - startedMs >= 2 * TimingProfile.Real.LeaseRenewMs;

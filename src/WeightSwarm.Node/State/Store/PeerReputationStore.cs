@@ -52,8 +52,8 @@ internal sealed class PeerReputationStore(Database database)
     }
 
     /// <summary>
-    /// Loads the saved peer addresses, bans and scores at startup, after deleting expired rows.
-    /// <paramref name="anchors"/>, the peers connected for longest in the previous run, are copied into the result.
+    /// Deletes expired rows, then combines the saved addresses, bans and scores with <paramref name="anchors"/> (the
+    /// previous run's neighbours) into the state that the protocol state machine starts from.
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {

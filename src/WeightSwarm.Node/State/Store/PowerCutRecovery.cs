@@ -7,15 +7,14 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 /// <remarks>
 /// Killing the process loses nothing already passed to the kernel, so nothing is suspect unless the system has
-/// rebooted. The owner's own files are not withdrawn, because this program did not write them, but they are scrubbed
-/// first.
+/// rebooted. The user's own files stay advertised, because this program did not write them, but their recent slices
+/// move to the front of the scrub queue.
 /// </remarks>
 internal static class PowerCutRecovery
 {
     /// <summary>
-    /// The period, in milliseconds, whose model slices are verified again after a power cut. It is measured back from
-    /// the last recorded verification, because the time of the cut is unknown. The cut came later, so every slice
-    /// verified within this long before it is included.
+    /// Slices verified within this many milliseconds before a power cut are suspect. The time of the cut is unknown, so
+    /// the window is measured back from the last recorded verification, which errs on the safe side.
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 

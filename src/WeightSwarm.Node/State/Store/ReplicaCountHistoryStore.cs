@@ -1,8 +1,7 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A model's replica count from a time (Unix milliseconds) onwards. A model is replicated in parts (slices), so this is
-/// the number of counted replicas of its least replicated part.
+/// The number of counted replicas of a model's least replicated slice, from a time (Unix milliseconds) onwards.
 /// </summary>
 internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
 
@@ -13,10 +12,10 @@ internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int
 /// </summary>
 internal sealed class ReplicaCountHistoryStore(Database database)
 {
-    /// <summary>One hour in milliseconds. Replica count changes within this time are merged into one row.</summary>
+    /// <summary>Changes within this time are merged into one row.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>One month in milliseconds, after which even an unchanged count gets a new row.</summary>
+    /// <summary>After this time, even an unchanged count gets a new row.</summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
     private const long RetentionMs = 13 * MonthMs;
@@ -50,7 +49,7 @@ internal sealed class ReplicaCountHistoryStore(Database database)
         }
     }
 
-    /// <summary>Returns a model's history, oldest first.</summary>
+    /// <summary>Returns a model's recorded replica counts, oldest first.</summary>
     public IReadOnlyList<ReplicaCountHistoryEntry> GetHistory(Hash256 model) => database.Read(session => session.Query(
         "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
         row => new ReplicaCountHistoryEntry(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));

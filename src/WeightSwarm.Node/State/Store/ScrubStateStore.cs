@@ -13,8 +13,8 @@ internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long Verifie
 internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
 /// <summary>
-/// A disk fault in a donated folder or a folder of the owner's own files. Has its time (Unix milliseconds) and its
-/// weight, as an equivalent number of bad pieces.
+/// A disk fault in a donated folder or in the user's own files. <c>AtMs</c> is Unix time, and <c>BadPieces</c> is the
+/// severity, expressed as a number of bad pieces.
 /// </summary>
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
@@ -27,8 +27,8 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     private long _urgentRequests;
 
     /// <summary>
-    /// Number of re-reads requested and faults recorded since the store was opened. Lets the scrub notice them without
-    /// querying the database.
+    /// A counter that increases with each <see cref="RequestReread"/> and <see cref="AddFault"/>, so that the scrub
+    /// notices them without querying the database.
     /// </summary>
     public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
 
@@ -117,9 +117,9 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     });
 
     /// <summary>
-    /// Requests an immediate scrub of a donated folder. If <paramref name="donation"/> is null, the scrub covers the
-    /// owner's own files of the model instead. The data stays advertised. Does nothing within
-    /// <paramref name="minIntervalMs"/> of the previous request.
+    /// Requests an immediate scrub of a donated folder or, if <paramref name="donation"/> is null, of the model in the
+    /// user's own files. The data stays advertised. Does nothing within <paramref name="minIntervalMs"/> of the
+    /// previous request.
     /// </summary>
     public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {

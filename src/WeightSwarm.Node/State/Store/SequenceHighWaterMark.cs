@@ -10,10 +10,7 @@ internal sealed class SequenceHighWaterMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>
-    /// Returns the sequence number in the file, or 0 if the file is missing or invalid. Any lower number may already
-    /// have been used for a record.
-    /// </summary>
+    /// <summary>Returns the mark, below which any number may be in use; 0 if the file is missing or invalid.</summary>
     internal long Read()
     {
         try
@@ -28,7 +25,7 @@ internal sealed class SequenceHighWaterMark(string path)
         }
     }
 
-    /// <summary>Durably overwrites the stored number in place. So small a write is atomic on disk.</summary>
+    /// <summary>Durably overwrites the mark in place. The write fits in one sector, so it is atomic.</summary>
     /// <exception cref="NodeStoreException">The file cannot be written.</exception>
     internal void Write(long reserved)
     {

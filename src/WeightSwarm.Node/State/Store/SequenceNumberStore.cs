@@ -10,9 +10,8 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class SequenceNumberStore : ISequenceNumberSource
 {
     /// <summary>
-    /// How many sequence numbers each disk write reserves. Sequence numbers track the Unix time in milliseconds, so
-    /// this means at most about one write per second. After a crash they are at most about a second ahead of the clock;
-    /// other nodes tolerate ten minutes.
+    /// How many numbers each disk write reserves. Numbers track Unix milliseconds, so a block lasts about a second.
+    /// After a crash, the next number is at most that far ahead of the clock; other nodes tolerate ten minutes.
     /// </summary>
     public const int BlockSize = 1024;
 

@@ -8,6 +8,6 @@ internal sealed class SingleCopyAcknowledgementStore(Database database)
     public bool IsSetFor(NetworkId network) =>
         database.Read(session => session.GetMetaText(Key)) == network.ToString();
 
-    /// <summary>Durably replaces the acknowledgement; null removes it.</summary>
+    /// <summary>Durably sets the one network in which single copies are accepted; null for none.</summary>
     public void Save(NetworkId? network) => database.Write(session => session.SetMeta(Key, network?.ToString()));
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal static class SliceSizeMigration
 {
-    /// <summary>Renumbers every folder of the model inside the caller's transaction.</summary>
+    /// <summary>Renumbers the model's slices in all its folders, inside the caller's transaction.</summary>
     public static void Apply(SqlSession session, Entry from, Entry to)
     {
         var folders = session.Query(
@@ -29,7 +29,7 @@ internal static class SliceSizeMigration
         }
     }
 
-    /// <summary>Renumbers one folder's model slices; returns the new ones that are only partly present.</summary>
+    /// <summary>Renumbers the slices in one folder; returns the new numbers of those only partly present.</summary>
     private static SliceSet Renumber(SqlSession session, long id, SliceSet oldPartial, Entry from, Entry to)
     {
         // Trashed slices are restored, because the proofs that released them applied to the old slices.

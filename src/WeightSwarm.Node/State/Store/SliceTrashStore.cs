@@ -6,11 +6,11 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>A model slice that the node no longer keeps, but whose bytes are still on disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Slice">The slice index.</param>
-/// <param name="TrashedMs">The release time, by the <see cref="DeletionDeadlineClock"/>.</param>
-/// <param name="Reason">The reason for the release.</param>
-/// <param name="CopiesLeft">Replicas on other nodes at the time of release.</param>
-/// <param name="Unproven">Whether it was released at the owner's deadline, without proofs of possession for those
-/// replicas.</param>
+/// <param name="TrashedMs">When it was trashed, by the <see cref="DeletionDeadlineClock"/>.</param>
+/// <param name="Reason">Why it was trashed.</param>
+/// <param name="CopiesLeft">Replicas on other nodes at that time.</param>
+/// <param name="Unproven">Whether it was trashed without proofs of possession for those replicas, because a deadline
+/// set by the owner had passed.</param>
 /// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
 internal sealed record TrashedSlice(
     LocalModelKey Key, int Slice, long TrashedMs, SliceDeletionReason Reason, int CopiesLeft, bool Unproven,
@@ -38,12 +38,15 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Dele
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery}", row => row.GetInt32(0),
         key.ToParameters()));
 
-    /// <summary>Returns the parts (slices) of a model that are in the trash and still intact.</summary>
+    /// <summary>Returns a folder's trashed slices that are still intact.</summary>
     public SliceSet GetRestorable(LocalModelKey key) => database.Read(session => SliceSet.Create(session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
         row => row.GetInt32(0), key.ToParameters())));
 
-    /// <summary>Trashes a verified model slice. Returns false, changing nothing, if it is unverified.</summary>
+    /// <summary>
+    /// Moves a slice to the trash; false, changing nothing, unless it is stored and verified here. See
+    /// <see cref="TrashedSlice"/> for the parameters.
+    /// </summary>
     public bool Put(LocalModelKey key, int slice, SliceDeletionReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = deadlines.StartTimer();

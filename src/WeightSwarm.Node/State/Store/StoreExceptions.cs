@@ -6,10 +6,10 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 public class NodeStoreException : IOException
 {
-    /// <summary>Creates the exception with a message for the machine's owner.</summary>
+    /// <summary>Creates the exception with a message for users.</summary>
     public NodeStoreException(string message) : base(message) { }
 
-    /// <summary>Creates the exception with a message for the machine's owner and its cause.</summary>
+    /// <summary>Creates the exception with a message for users and an inner exception.</summary>
     public NodeStoreException(string message, Exception inner) : base(message, inner) { }
 }
 

@@ -8,11 +8,9 @@ internal sealed class UploadTotalStore(Database database)
 {
     private const string BytesKey = "given_bytes", SinceKey = "given_since_ms";
 
-    /// <summary>Returns the last saved total, or null if there is none.</summary>
     public UploadTotal? Get() => database.Read(session => session.GetMeta(BytesKey) is { } bytes
         && session.GetMeta(SinceKey) is { } since ? new UploadTotal(bytes, since) : null);
 
-    /// <summary>Durably replaces the total.</summary>
     public void Save(UploadTotal total) => database.Write(session =>
     {
         session.SetMeta(BytesKey, total.Bytes);

@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>Ordered queue of inputs and queries for the node's single-threaded replication logic.</summary>
+/// <summary>Ordered queue of inputs and queries for the single-threaded <see cref="SwarmCore"/>.</summary>
 internal sealed class SwarmCoreWorkQueue
 {
     private readonly Channel<WorkItem> _work =
@@ -46,7 +46,7 @@ internal sealed class SwarmCoreWorkQueue
     /// </summary>
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
 
-    /// <summary>Runs a callback on the replication thread after all earlier items, changing no state.</summary>
+    /// <summary>Runs a callback on the state machine's thread after all earlier items, changing no state.</summary>
     public void PostMarker(Action reached) => _work.Writer.TryWrite(new BarrierCallback(reached));
 
     /// <summary>

@@ -23,10 +23,10 @@ public sealed class NodeLifetimeEstimateTests
     public void Describe_StatesWhetherMeasuredOrAssumed()
     {
         Assert.Equal(
-            "a node stays 180 days on average (assumed: not enough data yet to measure it)",
+            "a node stays in the network 180 days on average (assumed: too little data to measure it)",
             NodeLifetimeEstimate.FromRecord(new NodeLifetimeObservations(0, 0, 0, 0)).Describe());
         Assert.Equal(
-            "a node stays 1000 days on average (measured from 40 nodes over 300 days, of which 9 left)",
+            "a node stays in the network 1000 days on average (measured from 40 nodes over 300 days, of which 9 left)",
             NodeLifetimeEstimate.FromRecord(new NodeLifetimeObservations(40, 9, 9_820, 300)).Describe());
     }
 }

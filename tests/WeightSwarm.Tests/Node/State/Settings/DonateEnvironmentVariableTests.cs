@@ -17,14 +17,14 @@ public sealed class DonateEnvironmentVariableTests : IDisposable
     public void Variable_AddsDonations(string text, string expected) => Assert.Equal(expected, Describe(Read(text)));
 
     [Theory]
-    [InlineData("/data", "'/data' is not a donation")]
+    [InlineData("/data", "'/data' is not an absolute path with a size")]
     [InlineData("/data:500GB", "write PATH=SIZE")]
     [InlineData("data=500GB", "write PATH=SIZE")]
     [InlineData("=500GB", "write PATH=SIZE")]
     [InlineData("/data=500", "'500' is not a size")]
     [InlineData("/data=0", "'0' is not a size")]
     [InlineData("/data=1,5TB", "'1' is not a size")]
-    [InlineData("/data=1GB,/data/=2GB", "repeats a folder")]
+    [InlineData("/data=1GB,/data/=2GB", "names a folder that is already listed")]
     public void InvalidVariable_IsNamedInTheError(string text, string problem)
     {
         var fault = $"{Assert.Single(Read(text).Faults)}";

@@ -181,7 +181,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
         Assert.Equal(DatabasePath, error.DatabasePath);
         Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
-        Assert.Contains("cannot be set aside", error.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be replaced", error.Message, StringComparison.Ordinal);
         Assert.Contains("start the daemon again", error.Message, StringComparison.Ordinal);
         Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
     }
