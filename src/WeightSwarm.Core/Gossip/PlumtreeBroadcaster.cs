@@ -173,10 +173,10 @@ internal sealed class PlumtreeBroadcaster(
     {
         if (_graftDueMs > now.MonotonicMs) return [];
         SortedDictionary<SessionId, V1.Graft> grafts = [];
-        List<SessionId> defaulters = [];
+        List<SessionId> failed = [];
         foreach (var (id, missing) in _missing.Where(m => m.Value.DueMs <= now.MonotonicMs).Take(MaxIds).ToList())
         {
-            if (missing.RequestedFrom is { } asked) defaulters.Add(asked);
+            if (missing.RequestedFrom is { } asked) failed.Add(asked);
             missing.From.RemoveAll(from => sessions.Find(from) is null);
             if (missing.From.Count == 0)
             {
@@ -198,7 +198,7 @@ internal sealed class PlumtreeBroadcaster(
             outbox.Send(from, new V1.Frame { Graft = graft });
         }
         _graftDueMs = _missing.Count == 0 ? long.MaxValue : _missing.Values.Min(m => m.DueMs);
-        return defaulters;
+        return failed;
     }
 
     /// <summary>
@@ -207,8 +207,8 @@ internal sealed class PlumtreeBroadcaster(
     /// </summary>
     private void AnnounceOld(Session session, Record record, Instant now)
     {
-        var isTooMuch = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;
-        if (isTooMuch) session.ReconcileState.RepeatSoon(Timings, now);
+        var isBacklogged = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;
+        if (isBacklogged) session.ReconcileState.RepeatSoon(Timings, now);
         else Announce(session, record, now);
     }
 

@@ -162,8 +162,8 @@ public sealed class SwarmCore
     {
         _parts.Trust.UpdateReach(now);
         _parts.Replication.Health = _parts.Watch.Health = _parts.Trust.GetHealth(now);
-        var mayJudge = !_parts.Trust.IsQuiet(now) && !_parts.Clones.IsCloned(now);
-        foreach (var change in _parts.Watch.Update(_parts.Records.Timings, now, mayJudge, _parts.Gossip.Peers.Any()))
+        var mayReport = !_parts.Trust.IsQuiet(now) && !_parts.Clones.IsCloned(now);
+        foreach (var change in _parts.Watch.Update(_parts.Records.Timings, now, mayReport, _parts.Gossip.Peers.Any()))
             _parts.Publisher.Publish(RecordKind.Observation, change.Subject.Hash.ToArray(), change.Body, change.TtlMs);
         _parts.Trust.UpdateReach(now);
     }

@@ -40,11 +40,10 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
     {
         var updated = this with
         {
-            StartedMs = Open
-            ? StartedMs : nowMs,
+            StartedMs = Open ? StartedMs : nowMs,
             SeenMs = nowMs,
             Open = true,
-            Reported = reported
+            Reported = reported,
         };
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
@@ -59,8 +58,7 @@ internal readonly record struct AnnouncedFetchAttempt(long StartedMs, int Best, 
     public AnnouncedFetchAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with
         {
-            Proof =
-            new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false)
+            Proof = new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false),
         };
 
     /// <summary>

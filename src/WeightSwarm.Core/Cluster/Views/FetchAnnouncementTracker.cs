@@ -146,8 +146,8 @@ internal sealed class FetchAnnouncementTracker(NodeId self)
     private static bool IsOld(AnnouncedFetchAttempt attempt, TimingProfile timings, Instant now) =>
         !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.U2.ClaimTtlMs;
 
-    private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
-        slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
+    private static bool Has(V1.Holding? holding, int slice) =>
+        holding is not null && RecordBodyCodec.HasSlice(holding.Verified, slice);
 
     /// <summary>Copies this node's own assessment of a fetch into the claim.</summary>
     private static SliceFetchAnnouncement WithAcceptedProgress(

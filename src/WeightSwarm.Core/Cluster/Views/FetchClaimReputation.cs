@@ -19,7 +19,7 @@ internal sealed class FetchClaimReputation
 {
     private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
 
-    private readonly SortedDictionary<NodeId, NodeClaimHistory> _balances = [];
+    private readonly SortedDictionary<NodeId, NodeClaimHistory> _histories = [];
 
     /// <param name="Kept">Number of claims that the node fulfilled.</param>
     /// <param name="Broken">Number of its claims that others had to fulfil.</param>
@@ -37,37 +37,37 @@ internal sealed class FetchClaimReputation
         public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
     }
 
-    public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
+    public bool IsUnreliable(NodeId node) => _histories.GetValueOrDefault(node).IsPoor;
 
     /// <summary>
     /// Makes an unreliable node reliable again if its penalty has run out, and returns whether it did.
     /// </summary>
     public bool TryForgive(NodeId node, TimingProfile timings, long nowMs)
     {
-        var balance = _balances.GetValueOrDefault(node);
-        if (!balance.IsPoor || nowMs - balance.BrokenMs < GetPenaltyMs(balance, timings)) return false;
+        var history = _histories.GetValueOrDefault(node);
+        if (!history.IsPoor || nowMs - history.BrokenMs < GetPenaltyMs(history, timings)) return false;
         // Forgive just enough that one more broken claim makes it unreliable again.
-        while (balance.IsPoor) balance = balance with { Broken = balance.Broken - 1 };
-        _balances[node] = balance;
+        while (history.IsPoor) history = history with { Broken = history.Broken - 1 };
+        _histories[node] = history;
         return true;
     }
 
     public void RecordProgress(NodeId node, long nowMs)
     {
-        var balance = _balances.GetValueOrDefault(node);
-        if (!balance.OwesProof) _balances[node] = balance with { ProgressMs = nowMs };
+        var history = _histories.GetValueOrDefault(node);
+        if (!history.OwesProof) _histories[node] = history with { ProgressMs = nowMs };
     }
 
     public void RecordProof(NodeId node, long nowMs) =>
-        _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
+        _histories[node] = _histories.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
     /// <summary>Ignores a node's progress reports until it next supplies a valid proof.</summary>
     public void RecordMissingProof(NodeId node) =>
-        _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
+        _histories[node] = _histories.GetValueOrDefault(node) with { OwesProof = true };
 
     /// <summary>Whether none of the node's claims has made progress within the timeout.</summary>
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
-        _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
+        _histories.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
     /// <summary>Counts a fulfilled claim; returns true if <see cref="IsUnreliable"/> changed.</summary>
     public bool RecordKept(NodeId node, long nowMs) =>
@@ -77,14 +77,14 @@ internal sealed class FetchClaimReputation
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 
-    private static long GetPenaltyMs(NodeClaimHistory balance, TimingProfile timings) =>
-        timings.U2.ClaimTtlMs << Math.Clamp(balance.Demotions - 1, 0, MaxDoublings);
+    private static long GetPenaltyMs(NodeClaimHistory history, TimingProfile timings) =>
+        timings.U2.ClaimTtlMs << Math.Clamp(history.Demotions - 1, 0, MaxDoublings);
 
     private bool Change(NodeId node, Func<NodeClaimHistory, NodeClaimHistory> change)
     {
-        var before = _balances.GetValueOrDefault(node);
+        var before = _histories.GetValueOrDefault(node);
         var after = change(before);
-        _balances[node] = after.IsPoor && !before.IsPoor ? after with { Demotions = after.Demotions + 1 } : after;
+        _histories[node] = after.IsPoor && !before.IsPoor ? after with { Demotions = after.Demotions + 1 } : after;
         return before.IsPoor != after.IsPoor;
     }
 }

@@ -16,13 +16,13 @@ internal static class ModelProposalListBuilder
         [
             .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodyCodec.IsMisnamed(r))
                 .Select(RecordBodyCodec.MapProposal).Where(p => view?.Find(p.Entry.ModelId) is null)
-                .Select(p => p with { RejectionReason = FindRefusalReason(refusals[(p.Entry.ModelId, p.Proposer)], p) })
+                .Select(p => p with { RejectionReason = FindRejection(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];
     }
 
     /// <summary>Returns why a proposal was last rejected. Rejections older than the proposal are ignored.</summary>
-    private static string? FindRefusalReason(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
+    private static string? FindRejection(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
         .Select(r => RecordBodyCodec.ReadRefusal(r).Reason).FirstOrDefault();
 }

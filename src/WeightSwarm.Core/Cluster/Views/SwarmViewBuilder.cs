@@ -22,10 +22,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private NodeId _founder;
     private CuratorBudgetChecker? _curation;
     private IReadOnlySet<int>? _watched;
-    private long _version;
 
     /// <inheritdoc cref="SwarmView.Version"/>
-    public long Version => _version;
+    public long Version { get; private set; }
 
     public MemberTable Members { get; } = new(self, salt);
 
@@ -47,14 +46,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 _founder = record.Author;
                 InvalidateEntries();
                 Members.ApplyPolicy(_charter.Policy);
-                _version++;
+                Version++;
                 break;
             case RecordKind.Node when record.IsRetraction:
             case RecordKind.Entry when RecordBodyCodec.IsMisnamed(record):
                 OnExpired(record, now);
                 break;
             case RecordKind.Node:
-                if (Members.Apply(record, now)) _version++;
+                if (Members.Apply(record, now)) Version++;
                 break;
             case RecordKind.Entry:
                 GetForUpdate(record).Entries[record.Author] = RecordBodyCodec.ReadCuratedEntry(record);
@@ -81,7 +80,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         {
             case RecordKind.Node:
                 Members.Remove(record.Author);
-                _version++;
+                Version++;
                 break;
             case RecordKind.Entry:
                 GetForUpdate(record).Entries.Remove(record.Author);
@@ -113,7 +112,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var nodes = Members.GetViews(absentSinceMs, suspects, _claims);
         return new SwarmView
         {
-            Version = _version,
+            Version = Version,
             Self = self,
             Policy = _charter.Policy,
             EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
@@ -128,14 +127,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public void SetFailedAudits(ImmutableSortedDictionary<ReplicaKey, long> copies)
     {
         _failedAudits = copies;
-        _version++;
+        Version++;
     }
 
     /// <summary>Restricts tracking to the models in these catalogue shards; null means all models.</summary>
     internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
-        _version++;
+        Version++;
     }
 
     internal AnnouncedFetchAttempt? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } parts &&
@@ -219,7 +218,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private void OnReliabilityChanged(NodeId node)
     {
         Members.Invalidate(node);
-        _version++;
+        Version++;
     }
 
     /// <summary>
@@ -238,7 +237,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private void Invalidate(GossipedModelRecords parts)
     {
         parts.View = null;
-        _version++;
+        Version++;
     }
 
     private void ApplyIntent(Record record)

@@ -22,7 +22,7 @@ internal sealed class AuthorRateLimiter
     /// </summary>
     public bool Allows(Record record, bool known, GossipRateLimits limits, long nowMs)
     {
-        if (IsCatalogue(record.Kind)) return true;
+        if (record.IsPermanent) return true;
         if (!known && !_unknownAuthors.Has(limits.UnknownAuthors, 1, nowMs)) return false;
         return !_spent.TryGetValue((record.Author, record.Kind), out var bucket) ||
             bucket.Has(GetRate(record.Kind, limits), 1, nowMs);
@@ -30,7 +30,7 @@ internal sealed class AuthorRateLimiter
 
     public void Charge(Record record, bool known, GossipRateLimits limits, long nowMs)
     {
-        if (IsCatalogue(record.Kind)) return;
+        if (record.IsPermanent) return;
         if (!known) _unknownAuthors.TryTake(limits.UnknownAuthors, 1, nowMs);
         var key = (record.Author, record.Kind);
         if (_spent.Count >= MaxBuckets && !_spent.TryGetValue(key, out _)) Sweep(limits, nowMs);
@@ -47,6 +47,4 @@ internal sealed class AuthorRateLimiter
     private static TokenBucketRate GetRate(RecordKind kind, GossipRateLimits limits) =>
         kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
             or RecordKind.AuditReport ? limits.WideKind : limits.NarrowKind;
-
-    private static bool IsCatalogue(RecordKind kind) => kind is RecordKind.Charter or RecordKind.Entry;
 }

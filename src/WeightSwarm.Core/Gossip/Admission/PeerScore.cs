@@ -36,8 +36,7 @@ internal sealed class PeerScore
     /// <summary>Whether a single protocol violation of this kind is enough to close the peer's gossip stream.</summary>
     public static bool IsInvalid(ProtocolViolation violation) =>
         violation is ProtocolViolation.Malformed or ProtocolViolation.BadSignature or ProtocolViolation.Oversized
-        or ProtocolViolation.OutOfTurn
-            or ProtocolViolation.Equivocation;
+            or ProtocolViolation.OutOfTurn or ProtocolViolation.Equivocation;
 
     /// <summary>Raises the score because the peer was the first to deliver a record.</summary>
     public void RecordDelivery(long nowMs)

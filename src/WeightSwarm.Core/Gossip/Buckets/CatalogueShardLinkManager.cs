@@ -23,10 +23,10 @@ internal sealed class CatalogueShardLinkManager(
     {
         foreach (var session in sessions.All)
             if (session.Active && session.ForBucket && !overlay.ServesBucket(session.Peer)) overlay.Unlink(session);
-        if (FindLacking() is not { Count: > 0 } lacking) return false;
+        if (FindUnderlinked() is not { Count: > 0 } lacking) return false;
         foreach (var session in sessions.All)
             if (session.IsEstablished && TryRequestLink(session, lacking, now))
-                lacking = FindLacking();
+                lacking = FindUnderlinked();
         return lacking.Count > 0 && Dial(lacking, now);
     }
 
@@ -43,7 +43,7 @@ internal sealed class CatalogueShardLinkManager(
     /// <summary>Requests a link to a new peer if it shares a catalogue shard that has too few links.</summary>
     public void OnHandshakeCompleted(Session session, Instant now)
     {
-        if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindLacking(), now);
+        if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindUnderlinked(), now);
     }
 
     private bool TryRequestLink(Session session, List<(int Links, int Bucket)> lacking, Instant now)
@@ -70,7 +70,7 @@ internal sealed class CatalogueShardLinkManager(
     }
 
     /// <summary>Returns the subscribed catalogue shards that have too few links, fewest first.</summary>
-    private List<(int Links, int Bucket)> FindLacking()
+    private List<(int Links, int Bucket)> FindUnderlinked()
     {
         if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
         List<(int Links, int Bucket)> lacking = [];

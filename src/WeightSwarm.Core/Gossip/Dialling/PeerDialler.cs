@@ -25,7 +25,7 @@ internal sealed class PeerDialler(
     public void Update(Instant now)
     {
         var freeSlots = MaxDials - addresses.PendingDials;
-        if (freeSlots > 0 && LacksMonitors())
+        if (freeSlots > 0 && HasUnconnectedMonitor())
             foreach (var peer in members.OwnMonitors)
                 if (freeSlots > 0 && sessions.FindByPeer(peer) is null && Dial(peer, now))
                     freeSlots--;
@@ -63,7 +63,7 @@ internal sealed class PeerDialler(
             foreach (var address in addresses.All)
                 if (wantsAny || GetTrust(address) != PeerTrustLevel.None)
                     due = Math.Min(due, GetDueMs(address, now));
-        if (!LacksMonitors()) return due;
+        if (!HasUnconnectedMonitor()) return due;
         foreach (var peer in members.OwnMonitors)
             if (sessions.FindByPeer(peer) is null)
                 foreach (var address in addresses.GetAddresses(peer))
@@ -76,7 +76,7 @@ internal sealed class PeerDialler(
         : IsBlocked(address, now) ? now.MonotonicMs + records.Timings.ProbeMs : address.NotBeforeMs;
 
     /// <summary>Whether any of the nodes that monitor this node is not connected.</summary>
-    private bool LacksMonitors()
+    private bool HasUnconnectedMonitor()
     {
         var monitors = members.OwnMonitors;
         if (ReferenceEquals(monitors, _linked.Monitors) && sessions.ClosedCount == _linked.Closed) return false;
@@ -90,7 +90,7 @@ internal sealed class PeerDialler(
     {
         // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
         if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
-        if (overlay.WantsAnyNeighbours && ChooseBesideDeadPeers(now) is { } other) return other;
+        if (overlay.WantsAnyNeighbours && ChooseNewlyLearnt(now) is { } other) return other;
         var networks = GetLinkedRanges();
         if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
@@ -112,7 +112,7 @@ internal sealed class PeerDialler(
     /// others and keep failing. After years offline most of those are dead, and would crowd out addresses from invites
     /// or the DHT.
     /// </summary>
-    private PeerAddress? ChooseBesideDeadPeers(Instant now)
+    private PeerAddress? ChooseNewlyLearnt(Instant now)
     {
         if (addresses.PendingDials < MaxDials - 1) return null;
         var earlier = Array.FindAll(addresses.All, a => a.Trust >= PeerTrustLevel.Reached);

@@ -1,4 +1,6 @@
+using Google.Protobuf;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
@@ -34,7 +36,8 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         foreach (var ids in wanted.Where(id => records.Find(id) is null).Chunk(MaxWanted))
         {
             session.Budget.AllowRequested(ids.Length);
-            outbox.Send(session.Id, new V1.Frame { Want = CreateWant(ids) });
+            var want = new V1.Want { Ids = ByteString.CopyFrom(HashListCodec.Write(ids)) };
+            outbox.Send(session.Id, new V1.Frame { Want = want });
         }
     }
 
@@ -43,11 +46,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         if (ProtocolViolationReport.CheckLength(
             "list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
             return tooLong;
-        List<Record> found = [];
-        for (var rest = want.Ids.Span; rest.Length >= Hash256.Size; rest = rest[Hash256.Size..])
-            if (records.Find(new Hash256(rest[..Hash256.Size])) is { } record)
-                found.Add(record);
-        Push(session, found, now);
+        Push(session, HashListCodec.Read(want.Ids.Span).Select(records.Find).OfType<Record>(), now);
         return null;
     }
 
@@ -69,12 +68,5 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         var wasSent = sent.SentAhead.GetValueOrDefault(renewal.Id.Prefix);
         sent.SentAhead[renewal.Id.Prefix] = false;
         return wasSent;
-    }
-
-    private static V1.Want CreateWant(Hash256[] ids)
-    {
-        var bytes = new byte[ids.Length * Hash256.Size];
-        for (var i = 0; i < ids.Length; i++) ids[i].CopyTo(bytes.AsSpan(i * Hash256.Size));
-        return new V1.Want { Ids = Google.Protobuf.ByteString.CopyFrom(bytes) };
     }
 }

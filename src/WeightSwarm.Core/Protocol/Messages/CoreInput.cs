@@ -225,12 +225,8 @@ public abstract record CoreInput
     /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
     public sealed record TimedChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
-    /// <summary>
-    /// A challenge ended in which another node had to prove its announced download progress. <paramref name="Fault"/>
-    /// describes a bad answer, or is empty.
-    /// </summary>
-    public sealed record FetchProgressChallengeEnded(
-        ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+    /// <summary>A challenge ended in which another node had to prove the progress in its fetch claim.</summary>
+    public sealed record FetchProgressChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
         : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>

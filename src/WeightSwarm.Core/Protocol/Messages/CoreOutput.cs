@@ -34,7 +34,7 @@ public abstract record CoreOutput
     /// <summary>
     /// Enforce a ban: reject the peer's connections early. If the ban covers its IP address, block that too.
     /// </summary>
-    public sealed record BanPeerRequest(Messages.PeerBan Details) : CoreOutput;
+    public sealed record BanPeerRequest(PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
     public sealed record PeerReached(RememberedPeer Peer) : CoreOutput;

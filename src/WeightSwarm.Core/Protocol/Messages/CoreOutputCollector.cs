@@ -28,15 +28,9 @@ internal sealed class CoreOutputCollector
     public void Close(SessionId session, string reason) => Add(new CoreOutput.CloseSessionRequest(session, reason));
 
     /// <summary>
-    /// Queues gossip records for a peer, in frames well below the size limit. Consecutive calls for the same session
-    /// share a frame if they are made while handling the same input.
+    /// Queues a gossip record for a peer. Consecutive records for the same session share a frame, kept well below the
+    /// size limit, if they are queued while handling the same input.
     /// </summary>
-    public void Push(SessionId to, IEnumerable<Record> records)
-    {
-        foreach (var record in records) Push(to, record);
-    }
-
-    /// <inheritdoc cref="Push(SessionId, IEnumerable{Record})"/>
     public void Push(SessionId to, Record record)
     {
         if (!_open.TryGetValue(to, out var open) || open.Bytes + record.Bytes.Length > PushBytes)

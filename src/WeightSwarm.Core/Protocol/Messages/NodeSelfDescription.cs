@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Messages;
 /// <paramref name="Draining"/> while it hands its replicas over. <paramref name="StartedMs"/> is a Unix time.
 /// </summary>
 public sealed record NodeSelfDescription(
-    System.Collections.Immutable.ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Endpoints,
+    ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Endpoints,
     string Operator, string Site, bool Draining, string Version, long StartedMs)
 {
     /// <summary>Whether the node has an IPv6 endpoint.</summary>
@@ -24,7 +24,7 @@ public sealed record NodeSelfDescription(
     /// Rules that match the models this node declines to store. Must be within the limits of
     /// <see cref="Records.DeclineRuleCodec"/>.
     /// </summary>
-    public System.Collections.Immutable.ImmutableArray<ModelDeclineRule> Declines { get; init; } = [];
+    public ImmutableArray<ModelDeclineRule> Declines { get; init; } = [];
 
     /// <summary>The machine's private addresses, with the ports on which the node listens there.</summary>
     public ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> LanEndpoints { get; init; } = [];

@@ -71,32 +71,19 @@ internal static class ChallengeAnswerSigning
     }
 
     /// <summary>Returns the concatenated hashes of the proofs' data blocks, for signing.</summary>
-    public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs)
-    {
-        var hashes = new byte[proofs.Count * Hash256.Size];
-        for (var i = 0; i < proofs.Count; i++)
-            Hash256.Compute(proofs[i].Block.Span).CopyTo(hashes.AsSpan(i * Hash256.Size));
-        return hashes;
-    }
+    public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs) =>
+        HashListCodec.Write([.. proofs.Select(proof => Hash256.Compute(proof.Block.Span))]);
 
-    public static V1.LeafProof ToMessage(MerkleLeafProof proof)
+    public static V1.LeafProof ToMessage(MerkleLeafProof proof) => new()
     {
-        var uncles = new byte[proof.Uncles.Length * Hash256.Size];
-        for (var i = 0; i < proof.Uncles.Length; i++) proof.Uncles[i].CopyTo(uncles.AsSpan(i * Hash256.Size));
-        return new V1.LeafProof
-        {
-            Block = ByteString.CopyFrom(proof.Block.Span),
-            Uncles = UnsafeByteOperations.UnsafeWrap(uncles),
-        };
-    }
+        Block = ByteString.CopyFrom(proof.Block.Span),
+        Uncles = UnsafeByteOperations.UnsafeWrap(HashListCodec.Write(proof.Uncles.AsSpan())),
+    };
 
     public static MerkleLeafProof FromMessage(V1.LeafProof proof)
     {
         // If the length is not a multiple of 32, use an uncle count that no file has, so the check fails.
-        var aligned = proof.Uncles.Length % Hash256.Size == 0;
-        var uncles = new Hash256[aligned ? proof.Uncles.Length / Hash256.Size : 64];
-        for (var i = 0; aligned && i < uncles.Length; i++)
-            uncles[i] = new Hash256(proof.Uncles.Span.Slice(i * Hash256.Size, Hash256.Size));
+        var uncles = proof.Uncles.Length % Hash256.Size == 0 ? HashListCodec.Read(proof.Uncles.Span) : new Hash256[64];
         return new MerkleLeafProof(proof.Block.Memory, ImmutableCollectionsMarshal.AsImmutableArray(uncles));
     }
 }

@@ -4,9 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>A 12-byte digest that two nodes compare to find out whether they have the same items in a range.</summary>
-public readonly record struct RangeFingerprint
+internal readonly record struct RangeFingerprint
 {
-    /// <summary>Length in bytes.</summary>
     public const int Size = 12;
 
     private readonly ulong _a;
@@ -25,7 +24,6 @@ public readonly record struct RangeFingerprint
         return bytes.Length == Size;
     }
 
-    /// <summary>Copies the 12 bytes to a new array.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];

@@ -17,9 +17,8 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// probability 2^-96, and the next session uses a new salt. The cost is one scan of the range per session, at a few
 /// nanoseconds per item; a salted SHA-256 would take hundreds.
 /// </remarks>
-public sealed class RangeFingerprintKey
+internal sealed class RangeFingerprintKey
 {
-    /// <summary>Length of a salt in bytes.</summary>
     public const int SaltSize = 16;
 
     private RangeFingerprintKey(Hash256 seed) => (Y, Z) = (Mersenne127.Reduce(seed.High), Mersenne127.Reduce(seed.Low));

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>The inclusive start or exclusive end of a range: a key, or the position after all items.</summary>
-public readonly record struct ReconcileRangeBound : IComparable<ReconcileRangeBound>
+internal readonly record struct ReconcileRangeBound : IComparable<ReconcileRangeBound>
 {
     private ReconcileRangeBound(RecordIndexItem key, bool isEnd) => (Key, IsEnd) = (key, isEnd);
 
@@ -16,10 +16,8 @@ public readonly record struct ReconcileRangeBound : IComparable<ReconcileRangeBo
     /// <summary>The smallest key at or after the bound; undefined for <see cref="End"/>.</summary>
     public RecordIndexItem Key { get; }
 
-    /// <summary>Whether this is the bound that follows all items.</summary>
     public bool IsEnd { get; }
 
-    /// <summary>The bound just before <paramref name="key"/>.</summary>
     public static ReconcileRangeBound Before(RecordIndexItem key) => new(key, isEnd: false);
 
     /// <summary>
@@ -39,7 +37,6 @@ public readonly record struct ReconcileRangeBound : IComparable<ReconcileRangeBo
         return Before(new RecordIndexItem(right.Day, new Hash256(b)));
     }
 
-    /// <inheritdoc/>
     public int CompareTo(ReconcileRangeBound other) =>
         IsEnd || other.IsEnd ? IsEnd.CompareTo(other.IsEnd) : Key.CompareTo(other.Key);
 }

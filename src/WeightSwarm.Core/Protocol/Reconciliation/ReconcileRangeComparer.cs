@@ -11,11 +11,10 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, RangeFingerprintKey key)
 {
     private const int PriorityExpansions = 8;
-    private readonly ReconcileMessageWriter _writer = new();
     private int _expansions;
     private bool _full;
 
-    public ReconcileMessageWriter Writer => _writer;
+    public ReconcileMessageWriter Writer { get; } = new();
 
     public List<Hash256> ToPush { get; } = [];
 
@@ -29,7 +28,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     /// </summary>
     public void Open(bool asOne)
     {
-        if (asOne) _writer.WriteFingerprint(
+        if (asOne) Writer.WriteFingerprint(
             ReconcileRangeBound.Start, ReconcileRangeBound.End, ComputeFingerprint(0, index.Count));
         else Expand(ReconcileRangeBound.Start, ReconcileRangeBound.End, 0, index.Count);
     }
@@ -48,7 +47,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     private void CompareIds(List<ReceivedReconcileRange> ranges, int i, long from, long to)
     {
         ReceivedReconcileRange range = ranges[i];
-        var comparison = new RecordIdListComparison(RecordIdListComparison.ReadIds(range.Wire.Ids.Span), ToPush);
+        var comparison = new RecordIdListComparison(HashListCodec.Read(range.Wire.Ids.Span), ToPush);
         index.Visit(from, to, ref comparison);
         ItemsRead += to - from;
         comparison.AddMissing(ToWant);
@@ -78,8 +77,8 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     /// Whether the reply has space to expand a range and still echo one fingerprint for each remaining range.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
-        ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
-        : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
+        ? Writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
+        : Writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
 
     /// <summary>
     /// Adds this node's fingerprint of a range of records to the reply. If the reply is nearly full, one fingerprint
@@ -88,13 +87,13 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
     {
         ReconcileRangeBound upper = ranges[i].Upper;
-        if (!_writer.HasSpace(2 + 2))
+        if (!Writer.HasSpace(2 + 2))
         {
             _full = true;
             upper = ranges[^1].Upper;
             to = index.Rank(upper);
         }
-        _writer.WriteFingerprint(lower, upper, ComputeFingerprint(from, to));
+        Writer.WriteFingerprint(lower, upper, ComputeFingerprint(from, to));
     }
 
     private void Expand(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
@@ -109,7 +108,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
         var ids = new RecordIdCollector(new List<Hash256>((int)(to - from)));
         index.Visit(from, to, ref ids);
         ItemsRead += to - from;
-        _writer.WriteIds(lower, upper, ids.ToBytes());
+        Writer.WriteIds(lower, upper, ids.ToBytes());
     }
 
     private void Split(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
@@ -120,7 +119,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
             long end = from + (part * (to - from) / ReconcileLimits.SplitInto);
             ReconcileRangeBound bound = end == to
                 ? upper : ReconcileRangeBound.Between(index.GetAt(end - 1), index.GetAt(end));
-            _writer.WriteFingerprint(lower, bound, ComputeFingerprint(start, end));
+            Writer.WriteFingerprint(lower, bound, ComputeFingerprint(start, end));
             (lower, start) = (bound, end);
         }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
@@ -31,13 +32,6 @@ internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) :
             if (!_found[i]) toWant.Add(theirs[i]);
         }
     }
-
-    public static Hash256[] ReadIds(ReadOnlySpan<byte> bytes)
-    {
-        var ids = new Hash256[bytes.Length / Hash256.Size];
-        for (int i = 0; i < ids.Length; i++) ids[i] = new Hash256(bytes.Slice(i * Hash256.Size, Hash256.Size));
-        return ids;
-    }
 }
 
 internal readonly struct RecordIdCollector(List<Hash256> ids) : IIndexRangeVisitor
@@ -51,8 +45,6 @@ internal readonly struct RecordIdCollector(List<Hash256> ids) : IIndexRangeVisit
     public readonly byte[] ToBytes()
     {
         ids.Sort();
-        var bytes = new byte[ids.Count * Hash256.Size];
-        for (int i = 0; i < ids.Count; i++) ids[i].CopyTo(bytes.AsSpan(i * Hash256.Size));
-        return bytes;
+        return HashListCodec.Write(CollectionsMarshal.AsSpan(ids));
     }
 }

@@ -5,11 +5,10 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// O(log n). A range fingerprint costs one or two multiplications per item, or O(log n) with a key that
 /// <see cref="RangeFingerprintKey.IsTrusting"/>. Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
-public sealed class RecordReconciliationIndex
+internal sealed class RecordReconciliationIndex
 {
     private RecordIndexNode _root = new RecordIndexLeafNode();
 
-    /// <summary>The number of indexed records.</summary>
     public long Count => _root.Count;
 
     /// <summary>Adds an item; returns false if it is already present.</summary>
@@ -26,13 +25,6 @@ public sealed class RecordReconciliationIndex
         if (!_root.Remove(item)) return false;
         while (_root is RecordIndexBranchNode { OnlyChild: { } child }) _root = child;
         return true;
-    }
-
-    /// <summary>Whether the item is present.</summary>
-    public bool Contains(RecordIndexItem item)
-    {
-        long rank = _root.Rank(item);
-        return rank < Count && _root.GetAt(rank) == item;
     }
 
     /// <summary>Returns the number of items before a bound: 0 to <see cref="Count"/>.</summary>
@@ -52,7 +44,7 @@ public sealed class RecordReconciliationIndex
     public RangeFingerprint ComputeFingerprint(long from, long to, RangeFingerprintKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (key.IsTrusting) return Reconciliation.RangeFingerprint.FromSum(Sum(from, to), to - from, key);
+        if (key.IsTrusting) return RangeFingerprint.FromSum(Sum(from, to), to - from, key);
         var product = new RangeFingerprintAccumulator(key);
         Visit(from, to, ref product);
         return product.ToFingerprint(to - from);
@@ -60,18 +52,21 @@ public sealed class RecordReconciliationIndex
 
     private UInt128 Sum(long from, long to)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(from);
-        ArgumentOutOfRangeException.ThrowIfLessThan(to, from);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(to, Count);
+        CheckRange(from, to);
         return from == 0 && to == Count ? _root.Sum : _root.SumRange(from, to);
     }
 
     /// <summary>Visits the items with ranks in [from, to), in order.</summary>
     internal void Visit<TVisitor>(long from, long to, ref TVisitor visitor) where TVisitor : struct, IIndexRangeVisitor
     {
+        CheckRange(from, to);
+        if (from < to) _root.Visit(from, to, ref visitor);
+    }
+
+    private void CheckRange(long from, long to)
+    {
         ArgumentOutOfRangeException.ThrowIfNegative(from);
         ArgumentOutOfRangeException.ThrowIfLessThan(to, from);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(to, Count);
-        if (from < to) _root.Visit(from, to, ref visitor);
     }
 }

@@ -19,11 +19,10 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
     private ulong _session;
     private RangeFingerprintKey? _key;
     private ByteString _salt = ByteString.Empty;
-    private int _rounds;
     private bool _wasEqual;
 
     /// <summary>Number of messages sent in the latest session, 0 to 16.</summary>
-    public int Rounds => _rounds;
+    public int Rounds { get; private set; }
 
     /// <summary>Whether an answer from the peer is pending.</summary>
     public bool IsOpen => _key is not null;
@@ -36,7 +35,7 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
     public Reconcile Start(ulong session, ReadOnlySpan<byte> salt)
     {
         _key = CreateKey(salt);
-        (_session, _salt, _rounds) = (session, ByteString.CopyFrom(salt), 1);
+        (_session, _salt, Rounds) = (session, ByteString.CopyFrom(salt), 1);
         var comparison = new ReconcileRangeComparer(index, _key);
         // Neighbours are usually in sync, and then one fingerprint each way is enough.
         comparison.Open(asOne: _wasEqual && index.Count > 0);
@@ -78,15 +77,15 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
     private ReconcileStep ContinueSession(ReconcileRangeComparer comparison)
     {
         ReconcileOutcome outcome = comparison.Writer.IsEmpty ? ReconcileOutcome.Done
-            : _rounds >= ReconcileLimits.MaxRounds ? ReconcileOutcome.OutOfRounds
+            : Rounds >= ReconcileLimits.MaxRounds ? ReconcileOutcome.OutOfRounds
             : ReconcileOutcome.Continue;
         if (outcome == ReconcileOutcome.Continue)
         {
-            _rounds++;
+            Rounds++;
             return CreateStep(outcome, BuildMessage(comparison), comparison);
         }
         Abandon();
-        _wasEqual = outcome == ReconcileOutcome.Done && _rounds == 1 && comparison.ToPush.Count == 0 &&
+        _wasEqual = outcome == ReconcileOutcome.Done && Rounds == 1 && comparison.ToPush.Count == 0 &&
             comparison.ToWant.Count == 0;
         return CreateStep(outcome, null, comparison);
     }

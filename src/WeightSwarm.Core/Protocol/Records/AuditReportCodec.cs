@@ -83,11 +83,8 @@ public static class AuditReportCodec
     {
         var name = ComputeCopyId(copy.Holder, copy.Model);
         foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)
-            if (pass.Copy == name && HasBit(pass.Slices, copy.Slice))
+            if (pass.Copy == name && RecordBodyCodec.HasSlice(pass.Slices, copy.Slice))
                 return report.IssuedMs - (pass.Ago + 1) * timings.AuditMs / PartsPerPeriod;
         return 0;
     }
-
-    private static bool HasBit(ByteString bitmap, int slice) =>
-        slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
 }

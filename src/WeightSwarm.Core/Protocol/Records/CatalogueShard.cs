@@ -53,6 +53,16 @@ internal static class CatalogueShard
     /// <summary>Returns the hash score that ranks a node for a catalogue shard; lower is preferred.</summary>
     public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
 
+    /// <summary>Whether a node record's list of shards is strictly ascending and within the limits.</summary>
+    public static bool IsValidList(IReadOnlyList<uint> buckets)
+    {
+        if (buckets.Count > MaxPerNode) return false;
+        for (var i = 0; i < buckets.Count; i++)
+            if (buckets[i] >= 1 << MaxBits || i > 0 && buckets[i] <= buckets[i - 1])
+                return false;
+        return true;
+    }
+
     private static ulong Score(ulong digest, int bucket) =>
         SplitMix64.Mix(SplitMix64.Mix(digest ^ (ulong)bucket) + digest);
 

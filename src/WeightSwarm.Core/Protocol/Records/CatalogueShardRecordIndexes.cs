@@ -9,9 +9,9 @@ internal sealed class CatalogueShardRecordIndexes(int bits)
 
     public RecordReconciliationIndex Global { get; } = new();
 
-    public void Add(Record record) => GetIndex(record).Add(new RecordIndexItem(record.IssuedDay, record.Id));
+    public void Add(Record record) => GetIndex(record).Add(record.IndexItem);
 
-    public void Remove(Record record) => GetIndex(record).Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+    public void Remove(Record record) => GetIndex(record).Remove(record.IndexItem);
 
     public RecordReconciliationIndex GetBucket(int bucket)
     {

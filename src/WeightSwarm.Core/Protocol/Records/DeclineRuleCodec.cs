@@ -7,7 +7,7 @@ public static class DeclineRuleCodec
 {
     /// <summary>Decodes the decline rules in a well-formed node record.</summary>
     public static ModelDeclineRuleSet Decode(V1.Node body) => body.Declines.Count == 0
-        ? Content.Models.ModelDeclineRuleSet.None
+        ? ModelDeclineRuleSet.None
         : new ModelDeclineRuleSet([.. body.Declines.Select(d => new ModelDeclineRule
         {
             Licence = d.Licence,
@@ -35,9 +35,9 @@ public static class DeclineRuleCodec
         bodies.Sum(d => d.CalculateSize()) <= ModelDeclineRule.MaxBytes;
 
     private static bool IsValid(V1.Decline body) =>
-        body.Licence.Length <= ModelDeclineRule.MaxLicenceLength && body.Name.Length <= ModelDeclineRule.MaxNameLength
-        &&
-        body.Hazard.Length <= ModelDeclineRule.MaxHazardLength && body.Reason.Length <= ModelDeclineRule.MaxReasonLength
-        &&
+        body.Licence.Length <= ModelDeclineRule.MaxLicenceLength &&
+        body.Name.Length <= ModelDeclineRule.MaxNameLength &&
+        body.Hazard.Length <= ModelDeclineRule.MaxHazardLength &&
+        body.Reason.Length <= ModelDeclineRule.MaxReasonLength &&
         body.LargerThan <= 1UL << 60;
 }

@@ -31,7 +31,6 @@ public sealed class GossipRecordSet
     private readonly IVerifiedRecordCache? _known;
     private readonly RecordTable _table;
     private readonly RecordExpiryCalculator _leases;
-    private readonly ReconciliationIndexes _indexes;
     private readonly SortedSet<NodeId> _equivocators = [];
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
     private SubscribedRecordFilter? _filter;
@@ -46,7 +45,7 @@ public sealed class GossipRecordSet
         (Network, _verifier, _known) = (network, verifier, known);
         _table = new RecordTable(salt);
         _leases = new RecordExpiryCalculator(_table);
-        _indexes = new ReconciliationIndexes(_table);
+        Indexes = new ReconciliationIndexes(_table);
     }
 
     /// <summary>The network whose records these are.</summary>
@@ -68,8 +67,8 @@ public sealed class GossipRecordSet
     /// </summary>
     public bool IsClockConfirmed { get; set; }
     /// <summary>The index reconciled with every peer. In sharded mode it has only the records in no shard.</summary>
-    public RecordReconciliationIndex Index => _indexes.Main;
-    internal ReconciliationIndexes Indexes => _indexes;
+    internal RecordReconciliationIndex Index => Indexes.Main;
+    internal ReconciliationIndexes Indexes { get; }
     /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
     internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same sequence number.</summary>
@@ -100,16 +99,6 @@ public sealed class GossipRecordSet
             if (record.Author == author)
                 return record;
         return null;
-    }
-
-    /// <summary>
-    /// Decodes a serialised record and stores it if it passes the acceptance checks. <paramref name="record"/> is set
-    /// whenever it can be decoded.
-    /// </summary>
-    public AddRecordResult Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
-    {
-        record = Read(bytes);
-        return record is null ? AddRecordResult.Malformed : Offer(record, now);
     }
 
     /// <summary>Decodes a serialised record without checking whether to accept it; null if it is malformed.</summary>
@@ -202,8 +191,8 @@ public sealed class GossipRecordSet
     {
         var removed = List(record => !filter.Has(record));
         foreach (var record in removed) Remove(record.Key);
-        if (IsSharded) _indexes.Trim(filter);
-        else _indexes.Shard(filter.Bits);
+        if (IsSharded) Indexes.Trim(filter);
+        else Indexes.Shard(filter.Bits);
         _filter = filter;
         return removed;
     }
@@ -212,7 +201,7 @@ public sealed class GossipRecordSet
     internal void KeepAll()
     {
         _filter = null;
-        _indexes.Unshard();
+        Indexes.Unshard();
     }
 
     /// <summary>
@@ -276,7 +265,7 @@ public sealed class GossipRecordSet
     {
         var old = _table.Put(record, _leases.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
         if (old is not null) Forget(old);
-        _indexes.Add(record);
+        Indexes.Add(record);
         if (record.Kind == RecordKind.Renewal) _leases.Update(record, old, ClockSkewMs, AdjustToPeers(now));
         if (record.Kind == RecordKind.Charter)
         {
@@ -297,7 +286,7 @@ public sealed class GossipRecordSet
 
     private void Forget(Record old)
     {
-        _indexes.Remove(old);
+        Indexes.Remove(old);
         if (old.Kind == RecordKind.Proposal && _proposals[old.Author].Remove(old.Key) &&
             _proposals[old.Author].Count == 0)
             _proposals.Remove(old.Author);

@@ -26,14 +26,14 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> shards.</summary>
     public void Shard(int bits)
     {
-        BuildScopes(bits);
-        (_isSharded, Main) = (true, _scopes!.Global);
+        _scopes = BuildScopes(bits);
+        (_isSharded, Main) = (true, _scopes.Global);
     }
 
     public void Unshard()
     {
         (_isSharded, _scopes, Main) = (false, null, new RecordReconciliationIndex());
-        foreach (var record in table.All) Main.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+        foreach (var record in table.All) Main.Add(record.IndexItem);
     }
 
     public RecordReconciliationIndex GetGlobal(int bits) => GetScopes(bits).Global;
@@ -51,7 +51,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     public void Add(Record record)
     {
-        if (!_isSharded) Main.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+        if (!_isSharded) Main.Add(record.IndexItem);
         _scopes?.Add(record);
         LeasedAll.Add(record);
         LeasedGlobal.Add(record);
@@ -59,21 +59,18 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     public void Remove(Record record)
     {
-        if (!_isSharded) Main.Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+        if (!_isSharded) Main.Remove(record.IndexItem);
         _scopes?.Remove(record);
         LeasedAll.Remove(record);
         LeasedGlobal.Remove(record);
     }
 
-    private CatalogueShardRecordIndexes GetScopes(int bits)
-    {
-        if (_scopes is null) BuildScopes(bits);
-        return _scopes!;
-    }
+    private CatalogueShardRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
 
-    private void BuildScopes(int bits)
+    private CatalogueShardRecordIndexes BuildScopes(int bits)
     {
-        _scopes = new CatalogueShardRecordIndexes(bits);
-        foreach (var record in table.All) _scopes.Add(record);
+        var scopes = new CatalogueShardRecordIndexes(bits);
+        foreach (var record in table.All) scopes.Add(record);
+        return scopes;
     }
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
@@ -45,6 +46,7 @@ public sealed class Record
     public ReadOnlySpan<byte> PublicKey => _parts.Author.Slice(_bytes);
     internal ReadOnlySpan<byte> Signature => _parts.Signature.Slice(_bytes);
     internal uint TtlS { get; }
+    internal RecordIndexItem IndexItem => new(IssuedDay, Id);
 
     /// <summary>
     /// Whether the record holds network rules or a catalogue entry. These are kept after they expire, except by version

@@ -198,6 +198,10 @@ public static class RecordBodyCodec
         return subject;
     }
 
+    /// <summary>Whether a record's bitmap of slices contains one, without decoding all of it.</summary>
+    internal static bool HasSlice(ByteString bitmap, int slice) =>
+        slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
+
     private static Policy ReadPolicy(V1.Policy body) => new(
         (int)body.Copies, body.Pace == V1.PaceName.Drill ? TimingProfile.Drill : TimingProfile.Real,
         body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
@@ -223,7 +227,7 @@ public static class RecordBodyCodec
         body.Endpoints.Count <= 4 && body.Endpoints.All(IsValid) && body.Operator.Length <= MaxTextLength &&
         body.Site.Length <= MaxTextLength && body.Version.Length <= MaxTextLength &&
         body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineRuleCodec.IsValid(body.Declines) &&
-        CatalogueShardListValidator.IsValid(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
+        CatalogueShard.IsValidList(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
 
     /// <summary>Whether the text has the form of an ISO 3166-1 alpha-2 code: two upper-case letters.</summary>
     public static bool IsCountry(string text) => text.Length == 2 && text.All(char.IsAsciiLetterUpper);

@@ -34,9 +34,9 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     public void Add(Record record)
     {
         if (_index is null || !includes(record) || HasLapsed(record, _cutoffMs)) return;
-        _index.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+        _index.Add(record.IndexItem);
         if (record.IsPermanent) _nextLapseMs = Math.Min(_nextLapseMs, record.IssuedMs + record.TtlMs);
     }
 
-    public void Remove(Record record) => _index?.Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+    public void Remove(Record record) => _index?.Remove(record.IndexItem);
 }

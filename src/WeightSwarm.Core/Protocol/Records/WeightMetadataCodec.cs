@@ -19,7 +19,7 @@ internal static class WeightMetadataCodec
         ShardsPresent = (int)body.ShardsPresent,
         ShardsExpected = (int)body.ShardsExpected,
         BrokenFiles = (int)body.BrokenFiles,
-        Missing = Content.Formats.ModelWeightMetadata.LimitMissing(body.Missing),
+        Missing = ModelWeightMetadata.LimitMissing(body.Missing),
         Hazards = [.. body.Hazards],
         Related = RelatedModels.Create(
             body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
@@ -50,17 +50,16 @@ internal static class WeightMetadataCodec
     }
 
     public static bool IsValid(V1.Facts body) =>
-        body.Parameters <= MaxCount
-        && body.Architecture.Length <= Content.Formats.ModelWeightMetadata.MaxArchitectureLength &&
+        body.Parameters <= MaxCount && body.Architecture.Length <= ModelWeightMetadata.MaxArchitectureLength &&
         body.Architecture.All(c => c is > ' ' and < '\x7F') &&
-        body.Dtypes.Count <= Content.Formats.ModelWeightMetadata.MaxDtypes && body.Dtypes.All(IsValid) &&
+        body.Dtypes.Count <= ModelWeightMetadata.MaxDtypes && body.Dtypes.All(IsValid) &&
         body.ShardsPresent <= body.ShardsExpected && body.ShardsExpected <= MaxShards &&
         body.BrokenFiles <= MaxShards &&
         body.Hazards.Count <= MaxHazards && body.Hazards.All(IsLabel);
 
     private static bool IsValid(V1.DtypeCount body) =>
-        body.Dtype.Length is > 0 and <= MaxDtypeLength && body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
-        &&
+        body.Dtype.Length is > 0 and <= MaxDtypeLength &&
+        body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_') &&
         body.Parameters <= MaxCount && body.Bytes <= MaxCount;
 
     private static bool IsLabel(string text) =>

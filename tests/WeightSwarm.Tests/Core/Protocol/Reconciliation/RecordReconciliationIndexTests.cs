@@ -48,7 +48,7 @@ public sealed class RecordReconciliationIndexTests
         for (int i = 0; i < items.Count; i++)
         {
             Assert.Equal(i, index.Rank(ReconcileRangeBound.Before(items[i])));
-            Assert.True(index.Contains(items[i]));
+            Assert.Equal(items[i], index.GetAt(i));
             if (i > 0) Assert.Equal(i, index.Rank(ReconcileRangeBound.Between(items[i - 1], items[i])));
         }
         Assert.Equal(0, index.Rank(ReconcileRangeBound.Start));

@@ -61,4 +61,12 @@ internal static class TestRecords
         Licence = "MIT",
         SliceLeaves = [256, 256, 256, 256],
     };
+
+    /// <summary>Decodes a record and offers it. <paramref name="record"/> is null if it cannot be decoded.</summary>
+    public static AddRecordResult Offer(
+        this GossipRecordSet set, ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
+    {
+        record = set.Read(bytes);
+        return record is null ? AddRecordResult.Malformed : set.Offer(record, now);
+    }
 }
