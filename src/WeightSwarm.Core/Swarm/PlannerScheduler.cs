@@ -138,7 +138,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
             _breaker.Observe(_seen, 0, 0, now.Plus(-Timings.PlanMs));
         var (reached, watched) = parts.Watch.CountResponding(now, Timings);
         (_seen, _seenMs) = (OutageCircuitBreaker.CountRecentlySeen(view, now), now.MonotonicMs);
-        parts.Replication.CircuitBreakerOpen = _breaker.Observe(_seen, reached, watched, now).Open;
+        parts.Replication.CircuitBreakerOpen = _breaker.Observe(_seen, reached, watched, now);
     }
 
     private void UpdateReleases(SwarmView view, bool planned, Instant now)

@@ -25,7 +25,6 @@ public class PlannerBenchmarks
     private readonly LocalPlannerInput _own = new()
     {
         FreeBytes = 1L << 40,
-        DonatedBytes = 1L << 40,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
     };

@@ -49,7 +49,7 @@ public sealed class AuditedCopyTests
             () => Task.FromResult(
                 swarm.Nodes.Any(node => node.Log.Contains("fails an audit", StringComparison.Ordinal))),
             "an audit to fail", Model);
-        await swarm[1].WaitForLogAsync("is withdrawn: it failed an audit");
+        await swarm[1].WaitForLogAsync("is withdrawn: it failed a peer's audit");
 
         // Nobody runs `verify`.
         await swarm.UntilAsync(

@@ -80,7 +80,7 @@ public sealed class ContainerTests
         var (first, second) = (Path.Combine(container.Data, "a", "b"), Path.Combine(container.Data, "second"));
         container.Variables["WEIGHTSWARM_DONATE"] = $"{first}=50MB";
         await container.StartAsync();
-        await container.Node.WaitForLogAsync("cannot be applied yet");
+        await container.Node.WaitForLogAsync("' as configured: ");
 
         await container.Node.AskAsync("donate", "80MB", first);
 

@@ -80,7 +80,7 @@ public sealed class DiskReplacementTests
 
         // One disk's absence leaves the other's parts served.
         Directory.Move(swarm.GetDonation(1), swarm.At("drawer"));
-        await swarm[1].WaitForLogAsync("is away");
+        await swarm[1].WaitForLogAsync("has become unavailable");
         await WaitForDonationAsync(swarm, swarm.At("other"), held => held == Slices - 2);
         Directory.Move(swarm.At("drawer"), swarm.GetDonation(1));
         await WaitForDonationAsync(swarm, swarm.GetDonation(1), held => held == 2);
@@ -132,7 +132,7 @@ public sealed class DiskReplacementTests
         Directory.Delete(swarm.GetDonation(1), recursive: true);
         Directory.Move(swarm.At("new"), swarm.GetDonation(1));
         await swarm[1].RestartAsync();
-        await swarm[1].WaitForLogAsync("bytes of zeros");
+        await swarm[1].WaitForLogAsync("by making files sparse again");
         await swarm[1].AskAsync("verify");
         var reply = await swarm[1].AskAsync("donations");
         Assert.InRange(reply.GetProperty("donations")[0].GetProperty("used_bytes").GetInt64(), 4 * MiB, 5 * MiB);

@@ -45,7 +45,7 @@ public sealed partial class FullNetworkTests
 
         var advice = (await swarm[1].AskAsync("drain")).GetProperty("advice").ToString();
 
-        Assert.Contains($"cannot finish for {Old}", advice, StringComparison.Ordinal);
+        Assert.Contains($"cannot finish handing over {Old}", advice, StringComparison.Ordinal);
         await swarm[0].AskAsync("network", "set", "--copies", SetCopies().Match(advice).Groups[1].Value);
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the drain to finish", Old);
     }

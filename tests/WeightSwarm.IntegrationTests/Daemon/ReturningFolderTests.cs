@@ -49,13 +49,13 @@ public sealed class ReturningFolderTests
         await swarm.DonateAsync(1, "5MiB");
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 2, "a full donation", Model);
         Directory.Move(swarm.GetDonation(1), swarm.At("away"));
-        await swarm[1].WaitForLogAsync("is away");
+        await swarm[1].WaitForLogAsync("has become unavailable");
 
         await swarm[1].AskAsync("donate", "50MB", swarm.At("other"));
 
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 6, "the other slices", Model);
         Directory.Move(swarm.At("away"), swarm.GetDonation(1));
-        await swarm[1].WaitForLogAsync("is back");
+        await swarm[1].WaitForLogAsync("is available again");
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         await swarm[0].KillAsync();
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));

@@ -48,7 +48,8 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         await swarm.UntilAsync(
             async () => await Swarm.CountSlicesAsync(swarm[1]) == others + Slices
                 && GroupLogLinesBySlice(swarm[1], model) is [_, ..] slices
-                && slices.TrueForAll(lines => lines.Any(line => line.Contains("held again", StringComparison.Ordinal))),
+                && slices.TrueForAll(
+                    lines => lines.Any(line => line.Contains("been repaired", StringComparison.Ordinal))),
             "every slice to be held again", model);
 
         AssertOrder(swarm[1], model);
@@ -102,7 +103,7 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         var file = FindCopy(swarm, 1, Path.Combine(folder, Shard));
         Damage.Flip(file, 12345);
         await swarm.UntilAsync(
-            () => Task.FromResult(swarm[1].Log.Contains("held again", StringComparison.Ordinal)),
+            () => Task.FromResult(swarm[1].Log.Contains("been repaired", StringComparison.Ordinal)),
             "the scrub to repair the slice", Model, _scrubTimeout);
         Assert.Equal(ModelFolder.ComputeSha256(Path.Combine(folder, Shard)), ModelFolder.ComputeSha256(file));
         AssertOrder(swarm[1]);
@@ -251,7 +252,7 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
             int IndexOfLine(string text) => slice.ToList().FindIndex(l => l.Contains(text, StringComparison.Ordinal));
             Assert.True(
                 IndexOfLine("is withdrawn") == 0 && IndexOfLine("fetched again") != 0
-                && IndexOfLine("held again") > IndexOfLine("fetched again"),
+                && IndexOfLine("been repaired") > IndexOfLine("fetched again"),
                 string.Join('\n', slice));
         }
         Assert.Contains(lines.SelectMany(l => l), line => line.Contains("fetched again", StringComparison.Ordinal));

@@ -98,7 +98,7 @@ public sealed class DeduplicationTests
         await AddAndReplicateAsync(swarm, 2);
         var files = GetWeightFiles(swarm, Donor);
         int CountInLog(string text) => swarm[Donor].Log.Split("-- start")[^1].Split(text).Length - 1;
-        bool HaveBothCompared() => CountInLog("were not deduplicated: they differ") >= 2;
+        bool HaveBothCompared() => CountInLog("were not deduplicated: their contents differ") >= 2;
 
         // The scrub may repair the file before both models have compared it. In that case, corrupt it again.
         for (var round = 0; round < 3 && !HaveBothCompared(); round++)
@@ -117,7 +117,7 @@ public sealed class DeduplicationTests
                 "both comparisons, or a withdrawal");
             await swarm[0].SignalAsync("CONT");
             await swarm.UntilAsync(
-                () => Task.FromResult(HaveBothCompared() || CountInLog("held again") > 0),
+                () => Task.FromResult(HaveBothCompared() || CountInLog("been repaired") > 0),
                 "both comparisons, or a repair");
         }
         Assert.True(HaveBothCompared(), swarm[Donor].Log);

@@ -50,7 +50,7 @@ public sealed class CommitProofEndToEndTests
             await HubUnderTest.StartAsync(CreateRepository(swarm) with { Commit = new string('a', 40) });
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-        Assert.Contains("no proof kept: git failed", GetNotes(added), StringComparison.Ordinal);
+        Assert.Contains("no Git commit proof kept: git failed", GetNotes(added), StringComparison.Ordinal);
         (await swarm[0].RunAsync("show", Model, "--proof")).Failed(3, "no-proof", Model);
         var restored = await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
         Assert.Equal(JsonValueKind.Null, restored.GetProperty("proof").ValueKind);
@@ -73,7 +73,7 @@ public sealed class CommitProofEndToEndTests
 
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
 
-        Assert.Contains("no proof kept", GetNotes(added), StringComparison.Ordinal);
+        Assert.Contains("no Git commit proof kept", GetNotes(added), StringComparison.Ordinal);
         Assert.Equal(1, requests);
     }
 
@@ -90,7 +90,8 @@ public sealed class CommitProofEndToEndTests
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
         Assert.Contains(
-            "no proof kept: git failed", GetNotes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
+            "no Git commit proof kept: git failed",
+            GetNotes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
             StringComparison.Ordinal);
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
         hub.Misbehave = _ => Task.FromResult(false);
@@ -119,7 +120,7 @@ public sealed class CommitProofEndToEndTests
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
         Assert.Contains(
-            "warning: no proof kept: 'config.json' differs from the file in the commit", GetNotes(added),
+            "warning: no Git commit proof kept: 'config.json' differs from the file in the commit", GetNotes(added),
             StringComparison.Ordinal);
     }
 

@@ -54,7 +54,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
             NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
         using var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
-        await bandwidth.SetAsync(RateLimitSchedule.Unlimited.With(new RateLimitRule([], null, Limit)), default);
+        await bandwidth.SetAsync(new RateLimitSchedule([new RateLimitRule([], null, Limit)]), default);
         await using var guest = await CreateEngineAsync();
         using var membership = await bandwidth.JoinAsync(guest, default);
 

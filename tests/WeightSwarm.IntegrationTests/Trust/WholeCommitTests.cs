@@ -43,7 +43,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var adopted = (await AdoptAsync("part", "--yes")).GetProperty("models")[0];
         Assert.Equal((2, "unconfirmed"), Describe(adopted));
         var health = await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "health", "org/part"]);
-        Assert.Contains("may be missing files", health.Output, StringComparison.Ordinal);
+        Assert.Contains("Git commit may be missing", health.Output, StringComparison.Ordinal);
         var commit = $"org/part@{repository.Commit}";
         Assert.Contains($"weightswarm --state {_swarm[0].State} add {commit}", health.Output, StringComparison.Ordinal);
 

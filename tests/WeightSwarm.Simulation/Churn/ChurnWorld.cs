@@ -124,7 +124,7 @@ internal sealed class ChurnWorld
     private void OnHour()
     {
         _queue.Schedule(NowMs + ChurnSettings.Hour, ChurnEventKind.Hour, 0);
-        var open = Breaker.Observe((int)_recentNodes, 0, 0, Now).Open;
+        var open = Breaker.Observe((int)_recentNodes, 0, 0, Now);
         if (open != IsCircuitBreakerOpen)
         {
             IsCircuitBreakerOpen = open;

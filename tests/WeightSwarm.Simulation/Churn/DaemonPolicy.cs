@@ -252,7 +252,6 @@ internal sealed class DaemonPolicy : RepairPolicy
     private LocalPlannerInput GetSituation(ChurnNode node, SwarmView view) => new()
     {
         FreeBytes = node.FreeBytes,
-        DonatedBytes = node.DonatedBytes,
         Fetching = node.Fetching.GroupBy(fetch => World.Slices[fetch.Slice].Model).ToImmutableSortedDictionary(
             fetches => fetches.Key.Entry.ModelId,
             fetches => SliceSet.Create(fetches.Select(fetch => fetch.Slice - fetches.Key.FirstSlice))),

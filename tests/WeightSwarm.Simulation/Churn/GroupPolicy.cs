@@ -47,7 +47,6 @@ internal sealed class GroupPolicy : RepairPolicy
     private readonly LocalPlannerInput _situation = new()
     {
         FreeBytes = 0,
-        DonatedBytes = 0,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
     };
@@ -309,7 +308,6 @@ internal sealed class GroupPolicy : RepairPolicy
     private LocalPlannerInput GetSituation(ChurnNode node) => _situation with
     {
         FreeBytes = node.FreeBytes,
-        DonatedBytes = node.DonatedBytes,
         InStartupQuiet = World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs,
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };

@@ -44,7 +44,7 @@ internal sealed class ProgressChallenges(SimWorld world)
                 Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
                 if (challenger.Incarnation == incarnation)
                     challenger.Handle(
-                        new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome, ""),
+                        new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome),
                         EventKind.Audit);
             });
         });

@@ -91,7 +91,7 @@ public sealed class AuditVectorTests
         _ => StorageChallengeOutcome.Unknown,
     };
 
-    private static string GetExpectedFault(JsonElement vector) => vector.Int("state") == 0 ? "it is busy" : "";
+    private static string GetExpectedFault(JsonElement vector) => vector.Int("state") == 0 ? "the node is busy" : "";
 
     private sealed class ReplaySigner(V1.Answer answer) : ISigner
     {

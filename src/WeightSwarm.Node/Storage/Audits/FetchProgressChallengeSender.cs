@@ -21,7 +21,7 @@ internal sealed partial class FetchProgressChallengeSender(
         var verdict = await ChallengeAsync(request, cancellation);
         if (verdict.Outcome == StorageChallengeOutcome.Failed)
             LogFault(request.Claim.Holder.ShortId, request.Claim.Slice, request.Claim.Model.ToString(), verdict.Fault);
-        return new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, verdict.Outcome, verdict.Fault);
+        return new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, verdict.Outcome);
     }
 
     private async Task<ChallengeVerdict> ChallengeAsync(

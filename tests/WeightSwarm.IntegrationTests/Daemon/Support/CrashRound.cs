@@ -217,7 +217,7 @@ internal sealed class CrashRound : IAsyncDisposable
         NodeOnDisk.IsIntact(Swarm.GetDonation(1), _models[slice.Model], slice.Slice);
 
     private bool WasReleased(SliceName slice, int from) => Victim.Log.IndexOf(
-        $"{slice.Model}: released slice {slice.Slice} ", from, StringComparison.Ordinal) >= 0;
+        $"{slice.Model}: moved slice {slice.Slice} ", from, StringComparison.Ordinal) >= 0;
 
     /// <summary>Waits for the corrupted slices to be found and repaired.</summary>
     private async Task RepairAsync()

@@ -70,7 +70,7 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         {
             0 => "",
             1 => "slices from the trash",
-            _ => "released slice",
+            _ => "moved slice",
         };
         var from = round.Victim.Log.Length;
         var times = random.Next(1, 5);
@@ -90,7 +90,7 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         round.Corrupt(slice);
         var from = round.Victim.Log.Length;
         _commands.Add(round.Victim.RunAsync("verify"));
-        string[] all = ["", "is withdrawn", "fetched again", "held again"];
+        string[] all = ["", "is withdrawn", "fetched again", "been repaired"];
         var logText = all[random.Next(all.Length)];
         if (logText.Length > 0)
             await WaitAtMostAsync(() => Task.FromResult(CountInLog(logText, from) > 0), seconds: 12);

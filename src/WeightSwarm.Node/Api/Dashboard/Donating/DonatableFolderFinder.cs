@@ -35,7 +35,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         var taken = donations.Select(status => status.Donation.Path).ToList();
         var points = SelectMountPoints(
             await File.ReadAllLinesAsync("/proc/self/mountinfo"),
-            [.. taken, DonatedFolderPaths.Resolve(state.FolderPath)]);
+            [.. taken, RealPaths.Resolve(state.FolderPath)]);
         var quotas = donations.Where(status => status.State == DonatedFolderState.Present)
             .ToDictionary(status => status.Donation.Path, status => status.Donation.QuotaBytes);
         IEnumerable<string> paths =

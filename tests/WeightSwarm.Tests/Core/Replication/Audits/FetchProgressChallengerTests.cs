@@ -168,7 +168,7 @@ public sealed class FetchProgressChallengerTests
     {
         var request = StartChallenge(0);
         _state.OnChallengeEnded(
-            new CoreInput.FetchProgressChallengeEnded(request.Claim, new Nonce(1), StorageChallengeOutcome.Failed, ""),
+            new CoreInput.FetchProgressChallengeEnded(request.Claim, new Nonce(1), StorageChallengeOutcome.Failed),
             _timings, _now);
         Assert.False(GetClaim(0).IsDisproved);
     }
@@ -267,7 +267,7 @@ public sealed class FetchProgressChallengerTests
 
     private void EndChallenge(CoreOutput.FetchProgressChallengeRequest request, StorageChallengeOutcome outcome) =>
         _state.OnChallengeEnded(
-            new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome, ""), _timings, _now);
+            new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome), _timings, _now);
 
     private void Advance(long ms) => _now = _now.Plus(ms);
 
