@@ -18,7 +18,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private static readonly TimeSpan _listenTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NativeTorrentSession _session;
-    private readonly OutgoingUtpSwitch _utp;
+    private readonly OutgoingUtpToggle _utp;
     private readonly NetworkInterfaceBinder? _binder;
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;

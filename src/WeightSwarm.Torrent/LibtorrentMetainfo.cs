@@ -8,7 +8,7 @@ namespace WeightSwarm.Torrent;
 /// <param name="Length">Size in bytes.</param>
 /// <param name="PieceHashes">The BEP 52 piece layer, 32 bytes per piece. For a file of at most one piece, its pieces
 /// root; for an empty file, empty.</param>
-internal sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
+internal sealed record MetainfoInputFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
 
 /// <summary>
 /// Parses and builds .torrent files with libtorrent. WeightSwarm has its own builder and validator, which the tests
@@ -41,7 +41,7 @@ public static unsafe class LibtorrentMetainfo
     /// them.</param>
     /// <exception cref="TorrentEngineException">libtorrent rejects the files, or hashes are missing.</exception>
     internal static byte[] Create(
-        string name, long pieceLength, IReadOnlyList<NewMetainfoFile> files, ReadOnlySpan<byte> v1Hashes)
+        string name, long pieceLength, IReadOnlyList<MetainfoInputFile> files, ReadOnlySpan<byte> v1Hashes)
     {
         NativeLibraryCheck.Run();
         using var pins = new PinnedMemoryScope();

@@ -26,13 +26,14 @@ internal sealed class CliSession(
 
     /// <summary>The user who ran the command through sudo; null if it does not run under sudo.</summary>
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
-    public InvokingSudoUser? Caller => field ??= InvokingSudoUser.Find(terminal.Environment, IsRoot);
+    public InvokingSudoUser? SudoUser => field ??= InvokingSudoUser.Find(terminal.Environment, IsRoot);
 
     /// <summary>
     /// Reads the invoking user's environment variables, even under sudo. Use it to find that user's Hugging Face token,
     /// model caches and desktop session.
     /// </summary>
-    public Func<string, string?> CallerEnvironment => Caller is { } caller ? caller.GetVariable : terminal.Environment;
+    public Func<string, string?> CallerEnvironment =>
+        SudoUser is { } caller ? caller.GetVariable : terminal.Environment;
 
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
     public string StateFolder => StateFolderResolver.Resolve(stateOption, terminal.Environment, IsRoot);

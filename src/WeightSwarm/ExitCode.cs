@@ -13,7 +13,7 @@ internal enum ExitCode
     NoSpace = 8,
 
     /// <summary><c>health</c> found a model whose risk level is endangered, critical or lost.</summary>
-    BelowThin = 10,
+    ModelAtRisk = 10,
 
     /// <summary><c>doctor</c> found a problem that needs attention.</summary>
     NeedsAttention = 11,

@@ -14,9 +14,9 @@ internal sealed class AnchorPeerTracker(
     /// <summary>Saves the anchors if they have changed.</summary>
     public void Update()
     {
-        Session? oldest = null, second = null;
+        GossipSession? oldest = null, second = null;
         foreach (var session in sessions.All)
-            if (session.Active && overlay.IsOwnChoice(session))
+            if (session.Active && overlay.IsTrustedOutbound(session))
             {
                 if (oldest is null || session.OpenedMs < oldest.OpenedMs) (oldest, second) = (session, oldest);
                 else if (second is null || session.OpenedMs < second.OpenedMs) second = session;
@@ -25,10 +25,11 @@ internal sealed class AnchorPeerTracker(
         // Keep the previous anchors rather than replace them with fewer.
         if (found < _anchors.Count) return;
         if (found == _anchors.Count && IsAnchor(0, oldest) && IsAnchor(1, second)) return;
-        _anchors = [.. new[] { oldest, second }.OfType<Session>().Select(s => new RememberedPeer(s.Peer, s.Remote))];
+        _anchors = [.. new[] { oldest, second }.OfType<GossipSession>()
+            .Select(s => new RememberedPeer(s.Peer, s.Remote))];
         outbox.Add(new CoreOutput.AnchorPeersChanged(_anchors));
     }
 
-    private bool IsAnchor(int place, Session? session) => session is null ||
+    private bool IsAnchor(int place, GossipSession? session) => session is null ||
         _anchors[place].Node == session.Peer && _anchors[place].EndPoint.Equals(session.Remote);
 }

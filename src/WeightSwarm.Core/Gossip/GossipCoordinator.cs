@@ -33,7 +33,7 @@ internal sealed class GossipCoordinator
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
     private readonly CatalogueShardReconciler _bucketReconciliation;
-    private readonly CatalogueShardLinkManager _bucketLinks;
+    private readonly ShardNeighbourManager _bucketLinks;
     private readonly GossipSchedule _schedule;
 
     public GossipCoordinator(GossipDependencies dependencies)
@@ -55,7 +55,7 @@ internal sealed class GossipCoordinator
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
         _bucketReconciliation = new CatalogueShardReconciler(records, _sessions, dependencies.Buckets, exchange);
-        _bucketLinks = new CatalogueShardLinkManager(
+        _bucketLinks = new ShardNeighbourManager(
             self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
         _schedule = new GossipSchedule(
             _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
@@ -129,7 +129,7 @@ internal sealed class GossipCoordinator
     {
         if (_sessions.Find(id) is not { } session || !Admit(session, frame, now)) yield break;
         session.LastHeardMs = now.MonotonicMs;
-        if (session.Liveness is { } pulse) _dependencies.Liveness.OnFrame(pulse, now.MonotonicMs);
+        if (session.Liveness is { } liveness) _dependencies.Liveness.OnFrame(liveness, now.MonotonicMs);
         if (frame.KindCase == V1.Frame.KindOneofCase.Push)
             foreach (var record in HandlePush(session, frame.Push, now))
                 yield return record;
@@ -229,7 +229,7 @@ internal sealed class GossipCoordinator
         return null;
     }
 
-    private bool Admit(Session session, V1.Frame frame, Instant now)
+    private bool Admit(GossipSession session, V1.Frame frame, Instant now)
     {
         ProtocolViolationReport? violation =
             new ProtocolViolationReport(ProtocolViolation.OutOfTurn, "the first frame must be a hello");
@@ -241,7 +241,7 @@ internal sealed class GossipCoordinator
         return false;
     }
 
-    private ProtocolViolationReport? Handle(Session session, V1.Frame frame, Instant now)
+    private ProtocolViolationReport? Handle(GossipSession session, V1.Frame frame, Instant now)
     {
         switch (frame.KindCase)
         {
@@ -277,7 +277,7 @@ internal sealed class GossipCoordinator
         return null;
     }
 
-    private ProtocolViolationReport? OnMembership(Session session, V1.Membership membership)
+    private ProtocolViolationReport? OnMembership(GossipSession session, V1.Membership membership)
     {
         if (session.Outbound || session.IsEstablished || session.ProofReceived)
             return new ProtocolViolationReport(
@@ -288,7 +288,7 @@ internal sealed class GossipCoordinator
         return null;
     }
 
-    private ProtocolViolationReport? OnHello(Session session, V1.Hello hello, Instant now)
+    private ProtocolViolationReport? OnHello(GossipSession session, V1.Hello hello, Instant now)
     {
         if (!Handshake.IsOwnNetwork(hello))
         {
@@ -307,7 +307,7 @@ internal sealed class GossipCoordinator
         session.KeepsCatalogue = hello.KeepsCatalogue;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
-        session.Liveness = _dependencies.Liveness.GetPulse(session.Peer);
+        session.Liveness = _dependencies.Liveness.GetNode(session.Peer);
         _dependencies.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
         if (!session.IsRelayed)
         {
@@ -328,7 +328,7 @@ internal sealed class GossipCoordinator
     /// newer stream wins if both have the same direction or they opened at least <see cref="MaxDialMs"/> apart: the
     /// peer has then restarted, or a second node is using its key and must be detected.
     /// </summary>
-    private bool ResolveDuplicateStream(Session session)
+    private bool ResolveDuplicateStream(GossipSession session)
     {
         if (_sessions.FindByPeer(session.Peer) is not { } other) return true;
         var keepOutbound = _dependencies.Self.CompareTo(session.Peer) < 0;
@@ -340,7 +340,7 @@ internal sealed class GossipCoordinator
         return loser != session;
     }
 
-    private IEnumerable<NewlyAcceptedRecord> HandlePush(Session session, V1.Push push, Instant now)
+    private IEnumerable<NewlyAcceptedRecord> HandlePush(GossipSession session, V1.Push push, Instant now)
     {
         if (ProtocolViolationReport.CheckLength(
             "push", push.Envelopes.Count, PlumtreeBroadcaster.MaxIds) is { } tooLong)
@@ -385,13 +385,13 @@ internal sealed class GossipCoordinator
         _antiEntropy.OnRandomPeerReconciled(now);
     }
 
-    private void Drop(Session session, string reason)
+    private void Drop(GossipSession session, string reason)
     {
         OnClosed(session.Id);
         _outbox.Close(session.Id, reason);
     }
 
-    private void Penalise(Session session, ProtocolViolationReport violation, Instant now)
+    private void Penalise(GossipSession session, ProtocolViolationReport violation, Instant now)
     {
         if (Penalise(session.Peer, session.Remote.Address, violation, now)) return;
         if (PeerScore.IsInvalid(violation.Violation)) Drop(session, violation.Detail);

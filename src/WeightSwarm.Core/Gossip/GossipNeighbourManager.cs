@@ -26,16 +26,16 @@ internal sealed class GossipNeighbourManager(
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
     /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>
-    public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
+    public bool WantsNeighbours => WantsAnyNeighbours || NeedsTrustedOutbound;
 
     /// <summary>Whether fewer than two neighbours are trusted peers that this node dialled itself.</summary>
-    public bool LacksOwnChoice
+    public bool NeedsTrustedOutbound
     {
         get
         {
             var lacking = WantedOwnChoices;
             foreach (var session in sessions.All)
-                if (session.WeWantLink && IsOwnChoice(session) && --lacking == 0)
+                if (session.WeWantLink && IsTrustedOutbound(session) && --lacking == 0)
                     return false;
             return true;
         }
@@ -44,12 +44,12 @@ internal sealed class GossipNeighbourManager(
     private TimingProfile Timings => records.Timings;
 
     /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
-    public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
+    public bool IsTrustedOutbound(GossipSession session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Asks connected peers to become gossip neighbours, if this node needs more.</summary>
     public void Update(Instant now)
     {
-        if (sessions.Links >= WantedNeighbours && !LacksOwnChoice) return;
+        if (sessions.Links >= WantedNeighbours && !NeedsTrustedOutbound) return;
         foreach (var session in sessions.All)
             if (session.IsEstablished)
                 RequestIfWanted(session, now);
@@ -59,7 +59,7 @@ internal sealed class GossipNeighbourManager(
     public long GetRequestDueMs()
     {
         var due = long.MaxValue;
-        var lacksOwn = LacksOwnChoice;
+        var lacksOwn = NeedsTrustedOutbound;
         if (!WantsAnyNeighbours && !lacksOwn || sessions.Links >= WantedNeighbours && !lacksOwn) return due;
         foreach (var session in sessions.All)
             if (session.IsEstablished && !session.WeWantLink && WantsLinkTo(session))
@@ -67,7 +67,7 @@ internal sealed class GossipNeighbourManager(
         return due;
     }
 
-    public void RequestIfWanted(Session session, Instant now)
+    public void RequestIfWanted(GossipSession session, Instant now)
     {
         if (!session.WeWantLink && WantsLinkTo(session)) RequestLink(session, now);
     }
@@ -76,7 +76,7 @@ internal sealed class GossipNeighbourManager(
     /// Asks a peer to become a gossip neighbour, unless it was asked recently or its reputation score is too low.
     /// Returns whether the request was sent.
     /// </summary>
-    public bool RequestLink(Session session, Instant now)
+    public bool RequestLink(GossipSession session, Instant now)
     {
         if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
         if (!MayLink(session, now)) return false;
@@ -89,7 +89,7 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>Handles a peer's message that requests, accepts, rejects or ends a neighbour link.</summary>
-    public void OnNeighbour(Session session, V1.Neighbour message, Instant now)
+    public void OnNeighbour(GossipSession session, V1.Neighbour message, Instant now)
     {
         var before = session.Active;
         session.PeerWantsLink = message.Active;
@@ -113,7 +113,7 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>Stops using a peer as a gossip neighbour, but keeps the stream to it open.</summary>
-    public void Unlink(Session link)
+    public void Unlink(GossipSession link)
     {
         link.WeWantLink = link.PeerWantsLink = false;
         outbox.Send(link.Id, new V1.Frame { Neighbour = new V1.Neighbour() });
@@ -134,8 +134,8 @@ internal sealed class GossipNeighbourManager(
         if (links.Count >= WantedNeighbours)
         {
             // Keep the minimum number of links that this node chose itself.
-            var choices = sessions.CountWhere(s => s.WeWantLink && IsOwnChoice(s));
-            var spare = links.Where(s => !IsOwnChoice(s) || choices > WantedOwnChoices).ToList();
+            var choices = sessions.CountWhere(s => s.WeWantLink && IsTrustedOutbound(s));
+            var spare = links.Where(s => !IsTrustedOutbound(s) || choices > WantedOwnChoices).ToList();
             if (spare.Count == 0) return;
             Unlink(spare[(int)random.NextBelow(spare.Count)]);
         }
@@ -150,10 +150,11 @@ internal sealed class GossipNeighbourManager(
         records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
 
     // Both ends of a relayed stream already get broadcasts through the relay.
-    private bool MayLink(Session session, Instant now) => !session.IsRelayed && admission.MayLink(session.Peer, now);
+    private bool MayLink(GossipSession session, Instant now) =>
+        !session.IsRelayed && admission.MayLink(session.Peer, now);
 
-    private bool WantsLinkTo(Session session) =>
-        !session.IsRelayed && (WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice);
+    private bool WantsLinkTo(GossipSession session) =>
+        !session.IsRelayed && (WantsAnyNeighbours || IsTrustedOutbound(session) && NeedsTrustedOutbound);
 
     private int GetMaxGranted(bool urgent) =>
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
@@ -162,7 +163,7 @@ internal sealed class GossipNeighbourManager(
     /// Whether this node can accept a peer as a neighbour. Nodes on probation get at most half of the slots, and each
     /// IPv4 /16 or IPv6 /32 only a few, so an attacker with many nodes cannot crowd out honest peers.
     /// </summary>
-    private bool HasCapacityFor(Session session, int max)
+    private bool HasCapacityFor(GossipSession session, int max)
     {
         if (sessions.Links >= max) return false;
         if (members.IsOnProbation(session.Peer) &&

@@ -61,7 +61,7 @@ internal sealed class GossipSchedule(
         return first;
     }
 
-    private long GetDueMs(Session session, TimingProfile timings, Instant now)
+    private long GetDueMs(GossipSession session, TimingProfile timings, Instant now)
     {
         var due = probes.GetSilenceDeadlineMs(session);
         if (!session.IsEstablished) return due;

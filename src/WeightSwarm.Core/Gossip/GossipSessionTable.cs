@@ -8,15 +8,15 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>All open streams, including those still in the handshake, indexed by id and by peer.</summary>
 internal sealed class GossipSessionTable
 {
-    private readonly SortedDictionary<SessionId, Session> _inOrder = [];
-    private readonly FlatMap<SessionId, Session> _byId = new(salt: 0);
-    private readonly FlatMap<NodeId, Session> _established = new(salt: 0);
+    private readonly SortedDictionary<SessionId, GossipSession> _inOrder = [];
+    private readonly FlatHashMap<SessionId, GossipSession> _byId = new(salt: 0);
+    private readonly FlatHashMap<NodeId, GossipSession> _established = new(salt: 0);
     private readonly SortedDictionary<NodeId, int> _streamsTo = [];
     private readonly OverlayLinkCounter _links = new();
-    private Session[]? _all;
+    private GossipSession[]? _all;
 
     /// <summary>All streams, ordered by id. Cached until one opens or closes.</summary>
-    public Session[] All => _all ??= [.. _inOrder.Values];
+    public GossipSession[] All => _all ??= [.. _inOrder.Values];
 
     public int Count => _inOrder.Count;
 
@@ -28,15 +28,15 @@ internal sealed class GossipSessionTable
     /// <inheritdoc cref="OverlayLinkCounter.Requested"/>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
-    public Session? Find(SessionId id) => _byId.Find(id);
+    public GossipSession? Find(SessionId id) => _byId.Find(id);
 
     /// <summary>Finds the established stream to a peer; null if there is none.</summary>
-    public Session? FindByPeer(NodeId peer) => _established.Find(peer);
+    public GossipSession? FindByPeer(NodeId peer) => _established.Find(peer);
 
     /// <summary>Counts the streams to a peer, including those still in the handshake.</summary>
     public int CountStreams(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
 
-    public int CountWhere(Predicate<Session> predicate)
+    public int CountWhere(Predicate<GossipSession> predicate)
     {
         var count = 0;
         foreach (var session in All)
@@ -45,9 +45,9 @@ internal sealed class GossipSessionTable
         return count;
     }
 
-    public Session Add(CoreInput.SessionOpened opened, Instant now)
+    public GossipSession Add(CoreInput.SessionOpened opened, Instant now)
     {
-        var session = new Session(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now)
+        var session = new GossipSession(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now)
         {
             IsRelayed = opened.IsRelayed,
         };
@@ -58,14 +58,14 @@ internal sealed class GossipSessionTable
         return session;
     }
 
-    public void MarkEstablished(Session session)
+    public void MarkEstablished(GossipSession session)
     {
         session.IsEstablished = true;
         _established.GetOrAddRef(session.Peer) = session;
     }
 
     /// <summary>Removes a stream and returns whether it was the established stream for its peer.</summary>
-    public bool Remove(Session session)
+    public bool Remove(GossipSession session)
     {
         _inOrder.Remove(session.Id);
         _byId.Remove(session.Id);

@@ -38,7 +38,7 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutput
     /// Sends the first frame: the hello in a public network, and otherwise the dialler's membership proof, if the peer
     /// accepts one.
     /// </summary>
-    public void Start(Session session, bool peerAcceptsProof)
+    public void Start(GossipSession session, bool peerAcceptsProof)
     {
         if (!IsIdSecret) SendHello(session);
         else if (session.Outbound && peerAcceptsProof)
@@ -51,14 +51,14 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutput
             });
     }
 
-    public bool IsValid(Session session, V1.Membership membership) => CryptographicOperations.FixedTimeEquals(
+    public bool IsValid(GossipSession session, V1.Membership membership) => CryptographicOperations.FixedTimeEquals(
         membership.Proof.Span, ComputeProof(records.Network, session.Peer, self));
 
     public bool IsOwnNetwork(V1.Hello hello) =>
         CryptographicOperations.FixedTimeEquals(hello.NetworkId.Span, records.Network.Hash.ToArray());
 
     /// <summary>Sends the hello, unless it was sent on this stream before.</summary>
-    public void SendHello(Session session)
+    public void SendHello(GossipSession session)
     {
         if (session.HelloSent) return;
         session.HelloSent = true;

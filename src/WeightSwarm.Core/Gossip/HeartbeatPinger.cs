@@ -16,9 +16,9 @@ internal sealed class HeartbeatPinger(
     private const long HelloTimeoutMs = 10_000;
 
     /// <summary>Sends the pings due by <paramref name="soon"/>, and returns the streams that have timed out.</summary>
-    public IReadOnlyList<Session> Update(Instant now, Instant soon)
+    public IReadOnlyList<GossipSession> Update(Instant now, Instant soon)
     {
-        List<Session>? silent = null;
+        List<GossipSession>? silent = null;
         foreach (var session in sessions.All)
         {
             if (now.MonotonicMs - session.LastHeardMs > GetTimeoutMs(session)) (silent ??= []).Add(session);
@@ -39,14 +39,14 @@ internal sealed class HeartbeatPinger(
     /// Returns the monotonic time of a stream's next ping. One ping and pong confirm liveness to both ends, so
     /// receiving a ping resets the timer, and each stream carries one exchange per period.
     /// </summary>
-    public long GetPingDueMs(Session session) => session.Pings.LastMs == long.MinValue
+    public long GetPingDueMs(GossipSession session) => session.Pings.LastMs == long.MinValue
         ? long.MinValue
         : Math.Max(session.Pings.LastMs, session.Pings.LastFromPeerMs) + records.Timings.ProbeMs;
 
     /// <summary>Returns the monotonic time at which a silent stream times out; sooner before the handshake.</summary>
-    public long GetSilenceDeadlineMs(Session session) => session.LastHeardMs + GetTimeoutMs(session) + 1;
+    public long GetSilenceDeadlineMs(GossipSession session) => session.LastHeardMs + GetTimeoutMs(session) + 1;
 
-    public void OnPing(Session session, V1.Ping ping, Instant now)
+    public void OnPing(GossipSession session, V1.Ping ping, Instant now)
     {
         session.Pings.LastFromPeerMs = now.MonotonicMs;
         RecordPeerClock(session, ping.UnixMs, now);
@@ -56,14 +56,14 @@ internal sealed class HeartbeatPinger(
         });
     }
 
-    public void OnPong(Session session, V1.Pong pong, Instant now)
+    public void OnPong(GossipSession session, V1.Pong pong, Instant now)
     {
         if (pong.Nonce != session.Pings.Nonce) return;
         session.RttMs = now.MonotonicMs - session.Pings.LastMs;
         RecordPeerClock(session, pong.UnixMs, now);
     }
 
-    private void Ping(Session session, Instant now)
+    private void Ping(GossipSession session, Instant now)
     {
         session.Pings.LastMs = now.MonotonicMs;
         session.Pings.Nonce = random.Next();
@@ -73,12 +73,12 @@ internal sealed class HeartbeatPinger(
         });
     }
 
-    private void RecordPeerClock(Session session, ulong unixMs, Instant now)
+    private void RecordPeerClock(GossipSession session, ulong unixMs, Instant now)
     {
         if (unixMs > 0) clocks.OnPeerClock(session.Peer, (long)Math.Min(unixMs, 1UL << 53), now);
     }
 
-    private long GetTimeoutMs(Session session)
+    private long GetTimeoutMs(GossipSession session)
     {
         var silenceMs = timeout.GetSilenceMs(records.Timings);
         return session.IsEstablished ? silenceMs : Math.Min(silenceMs, HelloTimeoutMs);

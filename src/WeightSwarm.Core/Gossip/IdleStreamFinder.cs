@@ -9,9 +9,9 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
     // A relayed stream occupies one of the relay's few slots.
     private const long MaxRelayedIdleMs = 120_000;
 
-    public IReadOnlyList<Session> Find(Instant now)
+    public IReadOnlyList<GossipSession> Find(Instant now)
     {
-        List<Session>? idle = null;
+        List<GossipSession>? idle = null;
         foreach (var session in sessions.All)
             if (session.IsEstablished && GetDueMs(session, now) <= now.MonotonicMs)
                 (idle ??= []).Add(session);
@@ -22,7 +22,7 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, GossipRecord
     /// Returns the monotonic time at which to close a gossip stream for being idle. A direct stream is not idle while
     /// one of its two nodes monitors the other's liveness.
     /// </summary>
-    public long GetDueMs(Session session, Instant now)
+    public long GetDueMs(GossipSession session, Instant now)
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;
         var timeoutMs = records.Timings.ReconcileFarMs;

@@ -23,7 +23,7 @@ internal sealed class OverlayLinkCounter
     }
 
     /// <summary>Recounts the links to gossip neighbours if any has changed, and returns this instance.</summary>
-    public OverlayLinkCounter Refresh(Session[] all)
+    public OverlayLinkCounter Refresh(GossipSession[] all)
     {
         if (!_isStale) return this;
         (_isStale, Active, Requested) = (false, 0, 0);

@@ -68,7 +68,7 @@ internal sealed class PlumtreeBroadcaster(
     /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
     public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
 
-    public ProtocolViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
+    public ProtocolViolationReport? OnIHave(GossipSession session, V1.IHave have, Instant now)
     {
         if (ProtocolViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong)
             return tooLong;
@@ -88,7 +88,7 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>Handles a graft, with which a peer requests records by id and makes the link eager.</summary>
-    public ProtocolViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
+    public ProtocolViolationReport? OnGraft(GossipSession session, V1.Graft graft, Instant now)
     {
         if (ProtocolViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong)
             return tooLong;
@@ -102,7 +102,7 @@ internal sealed class PlumtreeBroadcaster(
     /// already lazy the message is repeated after a delay, because crossed messages may have left the two ends in
     /// different states.
     /// </summary>
-    public void Prune(Session session, Instant now)
+    public void Prune(GossipSession session, Instant now)
     {
         if (!session.Tree.Eager && !PeriodicSchedule.IsDue(session.Tree.PrunedMs, Timings.GraftMs, now)) return;
         (session.Tree.Eager, session.Tree.PrunedMs) = (false, now.MonotonicMs);
@@ -113,12 +113,12 @@ internal sealed class PlumtreeBroadcaster(
     /// Handles a prune message, which makes a link lazy. Concurrent broadcasts can prune every link. The fastest of the
     /// other links is then made eager immediately, before a record is missed.
     /// </summary>
-    public void OnPrune(Session session)
+    public void OnPrune(GossipSession session)
     {
         var wasEager = session.Tree.Eager;
         session.Tree.Eager = false;
         if (!wasEager || !session.Active) return;
-        Session? nearest = null;
+        GossipSession? nearest = null;
         foreach (var other in sessions.All)
         {
             if (!other.Active) continue;
@@ -132,7 +132,7 @@ internal sealed class PlumtreeBroadcaster(
     /// Makes a lazy link eager, and sends a graft so that the peer does the same. Without the graft, the peer could
     /// still act on an earlier prune, and the next duplicate could leave this node with no eager link.
     /// </summary>
-    public void MakeEager(Session session)
+    public void MakeEager(GossipSession session)
     {
         if (session.Tree.Eager) return;
         session.Tree.Eager = true;
@@ -205,7 +205,7 @@ internal sealed class PlumtreeBroadcaster(
     /// Announces a record for which <see cref="IsOldRecord"/> is true. If too many ids are queued or a reconciliation
     /// is already scheduled, it leaves the record to a reconciliation instead.
     /// </summary>
-    private void AnnounceOld(Session session, Record record, Instant now)
+    private void AnnounceOld(GossipSession session, Record record, Instant now)
     {
         var isBacklogged = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;
         if (isBacklogged) session.ReconcileState.RepeatSoon(Timings, now);
@@ -215,12 +215,12 @@ internal sealed class PlumtreeBroadcaster(
     /// <summary>
     /// Queues a record id for announcement. The first after an idle period is sent immediately; later ones are batched.
     /// </summary>
-    private void Announce(Session session, Record record, Instant now)
+    private void Announce(GossipSession session, Record record, Instant now)
     {
         session.Tree.PendingAnnouncements.Add(record.Id.Prefix);
         if (_announceDueMs == long.MaxValue)
             _announceDueMs = Math.Max(now.MonotonicMs, PeriodicSchedule.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
     }
 
-    private static long GetRttMs(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
+    private static long GetRttMs(GossipSession session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
 }

@@ -19,7 +19,7 @@ internal readonly record struct PushedRecordResult(
 
     /// <summary>Decodes a pushed record and tries to store it, if its author is within the rate limit.</summary>
     public static PushedRecordResult Process(
-        ReadOnlyMemory<byte> envelope, Session from, GossipRecordSet records, PeerAdmissionControl admission,
+        ReadOnlyMemory<byte> envelope, GossipSession from, GossipRecordSet records, PeerAdmissionControl admission,
         Instant now)
     {
         if (records.Read(envelope) is not { } record)

@@ -24,7 +24,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Publisher.Publish(RecordKind.AuditReport, [], report, AuditReportCodec.GetTtlMs(timings));
         parts.Progress.Update(timings, now);
         // After a start or a sleep, this node may not yet know which holdings were retracted.
-        if (parts.Trust.IsQuiet(now) || !planned && NextDueMs > now.MonotonicMs) return;
+        if (parts.Health.IsQuiet(now) || !planned && NextDueMs > now.MonotonicMs) return;
         var view = parts.View.Get();
         parts.Audits.Scan(view, now);
         parts.Audits.Update(view, now);
@@ -34,12 +34,12 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
     public void OnEnded(CoreInput.AuditEnded ended, Instant now)
     {
         if (parts.Records.Charter is null) return;
-        var suspendVerdicts = parts.Replication.CircuitBreakerOpen || parts.Trust.IsQuiet(now);
+        var suspendVerdicts = parts.Replication.CircuitBreakerOpen || parts.Health.IsQuiet(now);
         if (parts.Audits.OnAuditEnded(ended, parts.View.Get(), suspendVerdicts, now))
             parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
     }
 
-    public void OnEnded(CoreInput.TimedChallengeEnded ended, Instant now)
+    public void OnEnded(CoreInput.TimedHashChallengeEnded ended, Instant now)
     {
         if (parts.Records.Charter is not null && parts.Timed.OnChallengeEnded(ended))
             parts.Audits.ConfirmMismatch(ended.Copy, now);

@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Swarm;
 /// stores or wants, and to those that have too few subscribers.
 /// </summary>
 internal sealed class CatalogueShardSubscriptionManager(
-    NodeId self, OwnCatalogueShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
+    NodeId self, LocalShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
     SwarmViewUpdater updater,
     GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node, LocalNodeHealthMonitor trust,
     SwarmViewProvider view)

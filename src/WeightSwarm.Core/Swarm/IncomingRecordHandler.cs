@@ -101,7 +101,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(record).Cancelled)
             parts.Releases.WithdrawStaleIntent(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
         else if (record.Kind == RecordKind.Observation)
-            parts.Watch.Restore(
+            parts.Detector.Restore(
                 new NodeId(RecordBodyCodec.GetModel(record)), RecordBodyCodec.ReadObservation(record).Down);
     }
 

@@ -22,7 +22,7 @@ internal sealed class LocalNodeHealthMonitor(
     public bool HasRecovered { get; set; }
 
     /// <inheritdoc cref="LocalNodeHealthScore.IsIsolated"/>
-    public bool HearsTooFew => _health.IsIsolated;
+    public bool IsIsolated => _health.IsIsolated;
 
     /// <summary>
     /// Monotonic end time of the quiet period, during which this node reports no peer as down. A quiet period follows

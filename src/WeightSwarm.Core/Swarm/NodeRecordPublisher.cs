@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
     GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints,
-    OwnCatalogueShardSubscriptions subscriptions, ClonedNodeDetector clones)
+    LocalShardSubscriptions subscriptions, ClonedNodeDetector clones)
 {
     // Peers accept a burst of 16 node records, and the rest is left for restarts.
     private const int EarlyRecords = 3;
@@ -106,7 +106,7 @@ internal sealed class NodeRecordPublisher(
         {
             // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
-            FreeBytes = (ulong)SizeQuantiser.Quantise(_freeBytes),
+            FreeBytes = (ulong)PublishedSizeQuantiser.Quantise(_freeBytes),
             Operator = self.Operator,
             Site = self.Site,
             HostName = self.HostName,

@@ -30,20 +30,20 @@ internal sealed class SwarmComponents
 
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
         var timeout = new PeerSilenceTimeout();
-        Watch = new FailureDetector(Self, Liveness, timeout, Views.Members);
-        Trust = new LocalNodeHealthMonitor(Records, Clocks, Watch, now);
+        Detector = new FailureDetector(Self, Liveness, timeout, Views.Members);
+        Health = new LocalNodeHealthMonitor(Records, Clocks, Detector, now);
         Clones = new ClonedNodeDetector(Self, Records, Time);
-        View = new SwarmViewProvider(Views, Liveness, Watch);
+        View = new SwarmViewProvider(Views, Liveness, Detector);
 
-        var members = new GossipMembershipProvider(Self, Views.Members, Watch, Time);
-        var subscriptions = new OwnCatalogueShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
+        var members = new GossipMembershipProvider(Self, Views.Members, Detector, Time);
+        var subscriptions = new LocalShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
         Gossip = new GossipCoordinator(new GossipDependencies(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
             TrustsPeers = dependencies.TrustsPeers,
             Buckets = new CatalogueShardSubscriberTracker(subscriptions, Views),
         });
-        FetchGate = new StartupFetchGate(Records, Gossip, Clocks, Trust, now);
+        FetchGate = new StartupFetchGate(Records, Gossip, Clocks, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Outbox, Time);
 
@@ -57,9 +57,9 @@ internal sealed class SwarmComponents
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
         Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
-        Leases = new RecordLeaseRenewer(Self, Records, Publisher, Node, Replication, Clones, Trust);
+        Leases = new RecordLeaseRenewer(Self, Records, Publisher, Node, Replication, Clones, Health);
         Buckets = new CatalogueShardSubscriptionManager(
-            Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
+            Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Health, View);
     }
 
     /// <summary>
@@ -88,10 +88,10 @@ internal sealed class SwarmComponents
 
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>
-    public FailureDetector Watch { get; }
+    public FailureDetector Detector { get; }
     /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockMonitor Clocks { get; } = new();
-    public LocalNodeHealthMonitor Trust { get; }
+    public LocalNodeHealthMonitor Health { get; }
     public StartupFetchGate FetchGate { get; }
     public ClonedNodeDetector Clones { get; }
 

@@ -24,9 +24,9 @@ public sealed class SwarmCore
     private readonly SwarmComponents _parts;
     private readonly WallClockErrorRecovery _clock;
     private readonly IncomingRecordHandler _intake;
-    private readonly PlannerScheduler _plan;
+    private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
-    private readonly CoreTickScheduler _wake;
+    private readonly TickScheduler _wake;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
@@ -34,9 +34,9 @@ public sealed class SwarmCore
         _parts = new SwarmComponents(parts, now);
         _clock = new WallClockErrorRecovery(_parts, parts.Sequence);
         _intake = new IncomingRecordHandler(_parts, _clock);
-        _plan = new PlannerScheduler(_parts);
+        _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
-        _wake = new CoreTickScheduler(_parts, _plan, _audits);
+        _wake = new TickScheduler(_parts, _plan, _audits);
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
@@ -76,16 +76,16 @@ public sealed class SwarmCore
             case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
             case CoreInput.AuditsRestored kept: _audits.Restore(kept); break;
-            case CoreInput.StartupLoadCompleted: _parts.Trust.HasRecovered = true; break;
+            case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
             case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
 
             case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
             case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;
-            case CoreInput.EventLoopLagged lagged: _parts.Trust.OnLagged(lagged.Ms, now); break;
+            case CoreInput.EventLoopLagged lagged: _parts.Health.OnLagged(lagged.Ms, now); break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;
-            case CoreInput.UpstreamChecked seen:
+            case CoreInput.DownloadOriginChecked seen:
                 _parts.Publisher.Publish(
                     RecordKind.OriginReport, seen.Model.ToArray(), DownloadOriginReportCodec.Write(seen.Finding),
                     timings.LeaseTtlMs);
@@ -132,7 +132,7 @@ public sealed class SwarmCore
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.TimedChallengeEnded ended: _audits.OnEnded(ended, now); break;
+            case CoreInput.TimedHashChallengeEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.FetchProgressChallengeEnded ended:
                 _parts.Progress.OnChallengeEnded(ended, timings, now);
                 break;
@@ -148,7 +148,7 @@ public sealed class SwarmCore
         if (Charter is null) return;
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
-        _parts.Replication.Update(_parts.Records.Timings, _parts.Trust.IsRecovering(now), now);
+        _parts.Replication.Update(_parts.Records.Timings, _parts.Health.IsRecovering(now), now);
         _parts.Leases.Update(now);
         _parts.FetchGate.Update(now);
         var planned = _plan.Update(now);
@@ -160,12 +160,13 @@ public sealed class SwarmCore
     /// </summary>
     private void MonitorPeers(Instant now)
     {
-        _parts.Trust.UpdateReach(now);
-        _parts.Replication.Health = _parts.Watch.Health = _parts.Trust.GetHealth(now);
-        var mayReport = !_parts.Trust.IsQuiet(now) && !_parts.Clones.IsCloned(now);
-        foreach (var change in _parts.Watch.Update(_parts.Records.Timings, now, mayReport, _parts.Gossip.Peers.Any()))
+        _parts.Health.UpdateReach(now);
+        _parts.Replication.Health = _parts.Detector.Health = _parts.Health.GetHealth(now);
+        var mayReport = !_parts.Health.IsQuiet(now) && !_parts.Clones.IsCloned(now);
+        var changes = _parts.Detector.Update(_parts.Records.Timings, now, mayReport, _parts.Gossip.Peers.Any());
+        foreach (var change in changes)
             _parts.Publisher.Publish(RecordKind.Observation, change.Subject.Hash.ToArray(), change.Body, change.TtlMs);
-        _parts.Trust.UpdateReach(now);
+        _parts.Health.UpdateReach(now);
     }
 
     private void OnNewRecord(NewlyAcceptedRecord received, Instant now)
@@ -256,8 +257,8 @@ public sealed class SwarmCore
     /// Returns how many bytes of the reader cache can be evicted, are in use, or must be kept. Slices that
     /// <paramref name="read"/> needs are not counted.
     /// </summary>
-    public CacheSpaceBreakdown GetCacheRoom(SliceReadRequest read) =>
-        View is { } view ? _parts.Cache.GetRoom(view, read, Now) : default;
+    public CacheSpaceBreakdown GetCacheSpace(SliceReadRequest read) =>
+        View is { } view ? _parts.Cache.GetSpaceBreakdown(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>
@@ -287,9 +288,9 @@ public sealed class SwarmCore
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
     /// <summary>Returns a model's withdrawal from the catalogue; null if it is not currently withdrawn.</summary>
-    public CatalogueWithdrawal? FindWithdrawal(Hash256 model) =>
+    public ModelWithdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
-            ? new CatalogueWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
+            ? new ModelWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
             : null;
     /// <summary>
     /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
@@ -297,7 +298,7 @@ public sealed class SwarmCore
     /// </summary>
     public IReadOnlyList<CatalogueProposal> Proposals =>
     [
-        .. ModelProposalListBuilder.Build(_parts.Records, View).Where(
+        .. CatalogueProposalListBuilder.Build(_parts.Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
@@ -346,9 +347,9 @@ public sealed class SwarmCore
     /// <summary>
     /// Explains why this node is too slow or poorly connected to assess others; null if it is healthy.
     /// </summary>
-    public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
+    public string? DegradedReason => _parts.Health.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock may be wrong; null if there is no sign of that.</summary>
-    public string? ClockSuspectReason => _parts.Trust.ExplainClockSuspect(Now);
+    public string? ClockSuspectReason => _parts.Health.ExplainClockSuspect(Now);
     /// <summary>
     /// How far most peers' clocks are ahead of this node's; negative if they are behind. It is 0 within the accepted
     /// skew, and just after the local clock was set.
@@ -363,7 +364,7 @@ public sealed class SwarmCore
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
     /// <summary>Whether fetches wait only for the search for replicas on disk that follows startup.</summary>
     public bool AwaitsFolderSearch =>
-        _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Trust.IsQuiet(Now);
+        _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Health.IsQuiet(Now);
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>

@@ -96,6 +96,6 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
             if (record.Kind != RecordKind.ReleaseIntent) parts.Publisher.Republish(record);
         }
         parts.Republish();
-        parts.Watch.ScheduleRepublish();
+        parts.Detector.ScheduleRepublish();
     }
 }

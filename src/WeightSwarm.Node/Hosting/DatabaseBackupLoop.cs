@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -24,7 +23,7 @@ internal sealed partial class DatabaseBackupLoop(
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         var elapsed = TimeSpan.Zero;
-        if (store.Rescue is { } rescue) LogRescued(rescue.Aside, rescue.Detail);
+        if (store.LastRecovery is { } rescue) LogRescued(rescue.Aside, rescue.Detail);
         try
         {
             while (true)
@@ -50,11 +49,11 @@ internal sealed partial class DatabaseBackupLoop(
     /// <summary>Expires the <c>database-rescued</c> problem if it is due. Returns when to call this again.</summary>
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
-        if (store.Rescue is not { } rescue) return _maxInterval;
+        if (store.LastRecovery is not { } rescue) return _maxInterval;
         var timings = await inbox.GetTimingsAsync(stopping);
         var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + timings.TrashMs - clock.Now.UnixMs);
         if (remaining > TimeSpan.Zero) return remaining < _maxInterval ? remaining : _maxInterval;
-        store.ClearRescue();
+        store.ClearLastRecovery();
         return _maxInterval;
     }
 

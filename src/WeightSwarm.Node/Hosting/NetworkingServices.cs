@@ -31,7 +31,7 @@ internal static class NetworkingServices
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
         .AddSingleton<GossipDialer>()
-        .AddSingleton<AwaitedModelTracker>()
+        .AddSingleton<ModelSubscriptionTracker>()
         .AddTunnels()
         .AddSingleton<ModelMetadataProvider>()
         .AddSingleton<ManifestFileSearcher>()

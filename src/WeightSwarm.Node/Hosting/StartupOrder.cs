@@ -34,7 +34,7 @@ internal static class StartupOrder
     public static IServiceCollection AddBackgroundServices(this IServiceCollection services, DaemonOptions options)
     {
         services
-            .AddHosted<TransferPauseLoop>()
+            .AddHosted<PauseConditionMonitor>()
             .AddHosted<BandwidthLimitLoop>()
             .AddHosted<UploadTotalSaveLoop>()
             .AddHosted<WebSeedProxyServer>()
@@ -74,19 +74,19 @@ internal static class StartupOrder
             .AddHosted<ScrubLoop>()
             .AddHosted<DiagnosticMonitor>()
             .AddHosted<NotificationLoop>()
-            .AddHosted<CopyCountRecorder>()
+            .AddHosted<ReplicaCountRecorder>()
             .AddHosted<LoopbackHttpServer>();
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
         if (options.DashboardListen is not null) services.AddHosted<RemoteDashboardServer>();
         return services
             .AddHosted<CatalogueSubmissionQueue>()
             .AddHosted<DownloadJobManager>()
-            .AddHosted<ConfiguredInviteJoiner>()
-            .AddHosted<ControlReadinessGate>()
+            .AddHosted<StartupNetworkJoiner>()
+            .AddHosted<ControlApiStartupGate>()
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonatedFolderConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()
-            .AddHosted<DeletionClockConfirmationLoop>()
+            .AddHosted<DeadlineClockUpdateLoop>()
             .AddHosted<ReadinessNotifier>();
     }
 }

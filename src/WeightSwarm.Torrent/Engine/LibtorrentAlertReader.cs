@@ -78,7 +78,7 @@ internal sealed class LibtorrentAlertReader
         switch (alert.Type)
         {
             case NativeAlertType.PieceVerified:
-                if (torrent.TryAnnounce((int)alert.A))
+                if (torrent.TryMarkReported((int)alert.A))
                     Publish(torrent, new PieceVerified(torrent.Key, (int)alert.A));
                 break;
             case NativeAlertType.PieceFailed:

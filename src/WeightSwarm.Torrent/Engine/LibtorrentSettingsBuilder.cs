@@ -135,7 +135,7 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "enable_upnp", internet);
         Add(text, "enable_natpmp", internet);
         // uTP stalls with loopback's large packets.
-        Add(text, "enable_outgoing_utp", OutgoingUtpSwitch.IsOnAtStart(options));
+        Add(text, "enable_outgoing_utp", OutgoingUtpToggle.IsOnAtStart(options));
         Add(text, "enable_incoming_utp", internet);
         Add(text, "mixed_mode_algorithm", 0);
         if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);

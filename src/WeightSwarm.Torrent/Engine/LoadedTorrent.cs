@@ -20,7 +20,7 @@ internal sealed class LoadedTorrent
         Native = native;
         Owner = owner;
         Usage = new TorrentActivityTracker(limits.Time);
-        Fetched = new MerkleTreeReservations(owner, trees, limits);
+        Reservations = new MerkleMemoryReservations(owner, trees, limits);
         ReadOnly = spec.ReadOnly;
         AdditionId = spec.AdditionId;
         _reported = new bool[owner.Pieces];
@@ -29,7 +29,7 @@ internal sealed class LoadedTorrent
     public NativeTorrent Native { get; }
     public RegisteredTorrent Owner { get; }
     public TorrentActivityTracker Usage { get; }
-    public MerkleTreeReservations Fetched { get; }
+    public MerkleMemoryReservations Reservations { get; }
     public string Key => Owner.Key;
     public bool ReadOnly { get; }
     public long AdditionId { get; }
@@ -65,14 +65,14 @@ internal sealed class LoadedTorrent
     /// Marks pieces as verified, so that no <see cref="PieceVerified"/> is raised for them. Call before adding the
     /// torrent to libtorrent.
     /// </summary>
-    public void Trust(RunLengthPieceMap have, bool checksFiles)
+    public void MarkVerified(RunLengthPieceMap have, bool checksFiles)
     {
         have.ToFlags().CopyTo(_reported, 0);
         _checking = checksFiles;
     }
 
     /// <summary>Whether any piece in a range is wanted but not yet verified.</summary>
-    public bool Lacks(RunLengthPieceMap priorities, int start, int end)
+    public bool HasMissingPieces(RunLengthPieceMap priorities, int start, int end)
     {
         lock (_lock)
             return priorities.HasSetPieceMissingFrom(_reported, start, end);
@@ -86,7 +86,7 @@ internal sealed class LoadedTorrent
     {
         lock (_lock)
         {
-            if (_checking || _error.Length > 0 && Fetched.Any)
+            if (_checking || _error.Length > 0 && Reservations.Any)
                 return null;
             _isFrozen = true;
             return RunLengthPieceMap.Encode(_reported);
@@ -141,7 +141,7 @@ internal sealed class LoadedTorrent
     /// Marks a piece as reported, and returns true if the caller must raise <see cref="PieceVerified"/>. Returns false
     /// for a repeat, during an unload, or during a check, which reports its pieces when it ends.
     /// </summary>
-    public bool TryAnnounce(int piece)
+    public bool TryMarkReported(int piece)
     {
         lock (_lock)
         {

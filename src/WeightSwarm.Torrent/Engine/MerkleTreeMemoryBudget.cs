@@ -22,7 +22,7 @@ internal sealed class MerkleTreeMemoryBudget(long maxBytes)
     /// Reserves memory for one Merkle tree, or queues the torrent and returns false. A tree larger than the whole
     /// budget is allowed if no other memory is reserved.
     /// </summary>
-    public bool TryTake(RegisteredTorrent torrent, long bytes)
+    public bool TryReserve(RegisteredTorrent torrent, long bytes)
     {
         lock (_waiting)
         {

@@ -13,13 +13,13 @@ internal sealed class NetworkInterfaceBinder : IDisposable
     private readonly Lock _lock = new();
     private readonly NativeTorrentSession _session;
     private readonly TorrentEngineOptions _options;
-    private readonly OutgoingUtpSwitch _utp;
+    private readonly OutgoingUtpToggle _utp;
     private readonly Timer _timer;
     private BoundNetworkInterface? _current;
     private bool _isDisposed;
 
     private NetworkInterfaceBinder(
-        NativeTorrentSession session, OutgoingUtpSwitch utp, TorrentEngineOptions options,
+        NativeTorrentSession session, OutgoingUtpToggle utp, TorrentEngineOptions options,
         BoundNetworkInterface? initial)
     {
         (_session, _utp, _options, _current) = (session, utp, options, initial);
@@ -28,14 +28,14 @@ internal sealed class NetworkInterfaceBinder : IDisposable
     }
 
     /// <summary>Creates a session, and its binder if the options name an interface. Dispose the binder first.</summary>
-    public static (NativeTorrentSession Session, OutgoingUtpSwitch Utp, NetworkInterfaceBinder? Binder) CreateSession(
+    public static (NativeTorrentSession Session, OutgoingUtpToggle Utp, NetworkInterfaceBinder? Binder) CreateSession(
         TorrentEngineOptions options)
     {
         var initial = options.FindInterface?.Invoke();
         var session = NativeTorrentSession.Create(
             LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState.Span,
             plainPeers: !options.UsesInternet);
-        var utp = new OutgoingUtpSwitch(session, options);
+        var utp = new OutgoingUtpToggle(session, options);
         var binder = options.FindInterface is null ? null : new NetworkInterfaceBinder(session, utp, options, initial);
         return (session, utp, binder);
     }

@@ -133,8 +133,8 @@ internal sealed class RegisteredTorrent
             if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
                 || torrent.TryFreeze() is not { } have) return false;
             (_have, _loaded, _unloading) = (have, null, torrent);
-            _firstPiece = torrent.Fetched.NextWaitingPiece ?? _firstPiece;
-            if (torrent.Fetched.UsesBudget) _table.Trees.StopWaiting(this);
+            _firstPiece = torrent.Reservations.NextWaitingPiece ?? _firstPiece;
+            if (torrent.Reservations.UsesBudget) _table.Trees.StopWaiting(this);
             _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
             return true;
         }
@@ -179,7 +179,7 @@ internal sealed class RegisteredTorrent
     {
         lock (_lock)
             // A deadline would make libtorrent fetch the piece whatever its priority.
-            if (EnsureLoaded(requester: null) is { } torrent && !torrent.Fetched.IsWaiting(piece))
+            if (EnsureLoaded(requester: null) is { } torrent && !torrent.Reservations.IsWaiting(piece))
                 torrent.Native.SetDeadline(piece, milliseconds);
     }
 
@@ -192,7 +192,7 @@ internal sealed class RegisteredTorrent
         lock (_lock)
         {
             // The peer would be dropped as useless, and not be dialled again for a while.
-            if (_loaded is { Fetched.IsBlocked: true }) return;
+            if (_loaded is { Reservations.IsBlocked: true }) return;
             if (!IsFetchingIn(0, Pieces)) _loaded?.Usage.Touch();
             if (_loaded is { } torrent) torrent.Native.Connect(peer);
             else if (_unloading is not null && !_pendingPeers.Contains(peer)) _pendingPeers.Add(peer);
@@ -286,7 +286,7 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Adds or removes the torrent's placeholder; see <see cref="EncryptedHandshakeResolver"/>.</summary>
+    /// <summary>Adds or removes the torrent's placeholder; see <see cref="PlaceholderTorrentManager"/>.</summary>
     public void SetPlaceholder(bool isWanted)
     {
         lock (_lock)
@@ -300,11 +300,11 @@ internal sealed class RegisteredTorrent
     /// <summary>Returns the size in bytes of the Merkle trees of files that are no longer being downloaded.</summary>
     public long MeasureStaleTrees()
     {
-        lock (_lock) return _loaded?.Fetched.MeasureStaleTrees(IsFetchingIn) ?? 0;
+        lock (_lock) return _loaded?.Reservations.MeasureStaleTrees(IsFetchingIn) ?? 0;
     }
 
     private bool IsFetchingIn(int start, int end) => !_spec.ReadOnly && (_loaded is { } torrent
-        ? torrent.Lacks(_priorities, start, end) : _priorities.HasSetPieceMissingFrom(_have, start, end));
+        ? torrent.HasMissingPieces(_priorities, start, end) : _priorities.HasSetPieceMissingFrom(_have, start, end));
 
     // The lock is held, so that an unload cannot remove the torrent from libtorrent during the call.
     private T Use<T>(Func<LoadedTorrent, T> loaded, Func<T> idle)
@@ -339,7 +339,7 @@ internal sealed class RegisteredTorrent
     {
         RemovePlaceholder();
         var torrent = _table.Create(this, _spec);
-        if (Stored is not null) torrent.Trust(_have, checksFiles);
+        if (Stored is not null) torrent.MarkVerified(_have, checksFiles);
         (torrent.Usage.Requester, torrent.Usage.EarlierBytes) = (requester, _earlier.Downloaded + _earlier.Uploaded);
         try
         {
@@ -371,7 +371,7 @@ internal sealed class RegisteredTorrent
     {
         var priorities = _priorities.ToBytes();
         if (IsFetchingIn(0, Pieces)) torrent.Usage.OnFetching();
-        torrent.Fetched.Admit(priorities, IsFetchingIn, _firstPiece);
+        torrent.Reservations.Admit(priorities, IsFetchingIn, _firstPiece);
         return priorities;
     }
 
@@ -380,7 +380,7 @@ internal sealed class RegisteredTorrent
         try
         {
             // Otherwise a write could fail unnoticed, and its piece would count as present.
-            if (torrent.Fetched.Any) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            if (torrent.Reservations.Any) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             await torrent.RemoveAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)

@@ -25,7 +25,7 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
     public long? TurnEndedAt { get; set; }
 
     /// <summary>The time since the last transfer or request.</summary>
-    public TimeSpan Quiet => time.GetElapsedTime(Volatile.Read(ref _activeAt));
+    public TimeSpan IdleTime => time.GetElapsedTime(Volatile.Read(ref _activeAt));
 
     /// <summary>The time since the torrent last had pieces left to download.</summary>
     public TimeSpan SinceFetching => time.GetElapsedTime(Volatile.Read(ref _fetchingAt));

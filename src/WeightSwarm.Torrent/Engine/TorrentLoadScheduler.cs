@@ -11,17 +11,17 @@ internal sealed class TorrentLoadScheduler : IDisposable
 
     private readonly Lock _updating = new();
     private readonly TorrentTable _torrents;
-    private readonly EncryptedHandshakeResolver _encrypted;
+    private readonly PlaceholderTorrentManager _encrypted;
     private readonly ITimer _timer;
     private bool _isDisposed;
 
     public TorrentLoadScheduler(
-        NativeTorrentSession session, TorrentTable torrents, OutgoingUtpSwitch utp, TorrentMemoryLimits limits)
+        NativeTorrentSession session, TorrentTable torrents, OutgoingUtpToggle utp, TorrentMemoryLimits limits)
     {
         _torrents = torrents;
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
-        _encrypted = new EncryptedHandshakeResolver(torrents, Loader, utp, limits);
+        _encrypted = new PlaceholderTorrentManager(torrents, Loader, utp, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent);
         var interval = limits.IdleTimeout / 30;
         _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
@@ -67,7 +67,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
         if (Volatile.Read(ref _isDisposed)) return;
         _encrypted.OnNamed(peer.Address);
         Loader.OnHandshake(infoHash, peer.Address);
-        if (Loader.IsTight) ThreadPool.QueueUserWorkItem(_ => Update());
+        if (Loader.IsOverSoftLimit) ThreadPool.QueueUserWorkItem(_ => Update());
     }
 
     private void Update()

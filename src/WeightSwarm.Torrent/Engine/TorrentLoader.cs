@@ -24,7 +24,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes;
 
     /// <summary>Whether loaded torrents exceed the soft memory limit, so that unloading should start now.</summary>
-    public bool IsTight => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
+    public bool IsOverSoftLimit => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
     public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
@@ -55,7 +55,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         if (_needsTrim && !loaded.Exists(torrent => torrent.Owner.Loaded != torrent))
         {
             // A large fetch also leaves buffers on the managed heap, which an idle process would never collect.
-            if (_needsCollection && !loaded.Exists(torrent => torrent.Fetched.UsesBudget))
+            if (_needsCollection && !loaded.Exists(torrent => torrent.Reservations.UsesBudget))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _needsCollection = false;
@@ -63,10 +63,10 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
-        foreach (var torrent in loaded.Where(IsStuck)) torrent.Fetched.Release();
+        foreach (var torrent in loaded.Where(IsStuck)) torrent.Reservations.Release();
         foreach (var torrent in torrents.Trees.Waiting) torrent.RetryWaitingFiles();
         var (waiting, bytes) = (torrents.Trees.Waiting, loaded.Sum(torrent => torrent.Owner.Bytes));
-        foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.Quiet))
+        foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.IdleTime))
             if (torrent.Owner.Loaded == torrent && TryUnload(torrent, waiting, bytes > limits.SoftBytes))
                 (bytes, _needsTrim) = (bytes - torrent.Owner.Bytes, true);
         if (KeepsAll && loaded.Count < torrents.StoredCount)
@@ -89,37 +89,38 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// Whether a torrent cannot be unloaded because its disk is full or unresponsive. Its Merkle tree memory
     /// reservation must then be released, or it would block downloads to every other disk.
     /// </summary>
-    private bool IsStuck(LoadedTorrent torrent) => torrent.Fetched.UsesBudget && (torrent.Error.Length > 0
+    private bool IsStuck(LoadedTorrent torrent) => torrent.Reservations.UsesBudget && (torrent.Error.Length > 0
         || torrent.Usage.TurnEndedAt is { } ended
         && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
 
-    private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isTight)
+    private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isOverSoftLimit)
     {
         var (owner, usage) = (torrent.Owner, torrent.Usage);
-        var stale = torrent.Fetched.Any ? owner.MeasureStaleTrees() : 0;
-        var isFetching = (torrent.Fetched.Any || waiting.Contains(owner)) && owner.IsFetching;
+        var stale = torrent.Reservations.Any ? owner.MeasureStaleTrees() : 0;
+        var isFetching = (torrent.Reservations.Any || waiting.Contains(owner)) && owner.IsFetching;
         if (isFetching) usage.OnFetching();
         _needsCollection |= stale >= limits.StaleTreeBytes;
-        var isInTheWay = waiting.Length > 0 && torrent.Fetched.UsesBudget;
+        var isInTheWay = waiting.Length > 0 && torrent.Reservations.UsesBudget;
         if (!isInTheWay) usage.TurnEndedAt = null;
         if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
             return false;
         var status = owner.GetStatus();
         usage.OnStatus(status);
-        var turn = torrent.Fetched.TurnAge;
+        var turn = torrent.Reservations.TurnAge;
         var isTurnOver = isInTheWay && (stale > limits.SmallTreeBytes
-            || turn >= limits.IdleTimeout && usage.Quiet >= limits.IdleTimeout
+            || turn >= limits.IdleTimeout && usage.IdleTime >= limits.IdleTimeout
             || turn >= limits.IdleTimeout * TurnFactor && waiting.Any(other => other != owner));
         if (isTurnOver) usage.TurnEndedAt ??= limits.Time.GetTimestamp();
         // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
         if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
             return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
         // Its peers have come and gone, and others may be waiting for the memory.
-        if (isTight && status.Peers == 0 && usage.HasTransferred && !torrent.Fetched.Any && !usage.AwaitsPeer)
+        if (isOverSoftLimit && status.Peers == 0 && usage.HasTransferred && !torrent.Reservations.Any
+            && !usage.AwaitsPeer)
             return owner.TryUnload(status, reloads: false);
-        var timeout = isTight ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
+        var timeout = isOverSoftLimit ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
             : usage.AwaitsPeer ? limits.IdleTimeout * AwaitedFactor
             : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
-        return usage.Quiet >= timeout && usage.SinceFetching >= timeout && owner.TryUnload(status, reloads: false);
+        return usage.IdleTime >= timeout && usage.SinceFetching >= timeout && owner.TryUnload(status, reloads: false);
     }
 }

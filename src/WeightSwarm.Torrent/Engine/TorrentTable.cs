@@ -74,7 +74,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
     public void Forget(LoadedTorrent torrent)
     {
-        torrent.Fetched.Release();
+        torrent.Reservations.Release();
         _byTag.TryRemove(torrent.Native.Tag, out _);
     }
 

@@ -33,10 +33,10 @@ internal static class AcceptCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = number }, daemon.Unary());
-        ModelDeclineRuleReport.Print("accept", session, reply, text =>
+        DeclineRulesReport.Print("accept", session, reply, text =>
         {
             text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
-            if (reply.Rules.Count > 0) ModelDeclineRuleReport.WriteList(text, reply);
+            if (reply.Rules.Count > 0) DeclineRulesReport.WriteList(text, reply);
         });
         return ExitCode.Ok;
     }

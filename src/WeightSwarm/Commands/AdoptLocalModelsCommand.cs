@@ -75,7 +75,7 @@ internal static class AdoptLocalModelsCommand
         if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
             skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
-        if (granter.CanOffer) await granter.OpenForReadingAsync(ListUnreadable(wanted));
+        if (granter.CanOffer) await granter.OfferReadAccessAsync(ListUnreadable(wanted));
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddedModelsReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? skipCode : code;

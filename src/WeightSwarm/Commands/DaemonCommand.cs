@@ -35,7 +35,7 @@ internal static class DaemonCommand
     {
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
-        if (settings.Faults.Count > 0) throw CreateSettingsError(settings.Faults);
+        if (settings.Errors.Count > 0) throw CreateSettingsError(settings.Errors);
         try
         {
             return (ExitCode)await daemon(

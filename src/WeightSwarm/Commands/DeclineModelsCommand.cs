@@ -58,8 +58,8 @@ internal static class DeclineModelsCommand
                 Reason = options.Reason,
             },
             daemon.Unary());
-        ModelDeclineRuleReport.Print(
-            "decline", session, reply, text => ModelDeclineRuleReport.WriteNewRule(text, reply));
+        DeclineRulesReport.Print(
+            "decline", session, reply, text => DeclineRulesReport.WriteNewRule(text, reply));
         return ExitCode.Ok;
     }
 

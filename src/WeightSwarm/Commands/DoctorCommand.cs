@@ -31,7 +31,7 @@ internal static class DoctorCommand
     private static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)
     {
         var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
-        diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))];
+        diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.CompleteCommands(session, diagnostic))];
         var needAttention = DiagnosticReport.CountActionable(diagnostics);
         session.Print("doctor",
             json =>
@@ -71,7 +71,7 @@ internal static class DoctorCommand
             List<Diagnostic> diagnostics =
             [
                 await check.DiagnoseUnreachableAsync(e), .. folder ?? [],
-                .. SettingDiagnostics.FromFaults(settings.Faults, "the daemon cannot start"),
+                .. SettingDiagnostics.FromFaults(settings.Errors, "the daemon cannot start"),
             ];
             return new Findings(
                 [.. diagnostics.OrderByDescending(t => t.Kind.Severity).Select(DiagnosticMapper.Map), .. warnings],

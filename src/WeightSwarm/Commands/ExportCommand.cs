@@ -105,7 +105,7 @@ internal static class ExportCommand
         ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
         CliSession session)
     {
-        using var tree = new ExportFolderTree(session.Caller?.Id ?? 0);
+        using var tree = new ExportFolderTree(session.SudoUser?.Id ?? 0);
         var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
         return new ToolCacheWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }

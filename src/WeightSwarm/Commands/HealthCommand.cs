@@ -24,10 +24,10 @@ internal static class HealthCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = name }, daemon.Unary());
         for (var i = 0; i < reply.Troubles.Count; i++)
-            reply.Troubles[i] = DiagnosticReport.WithStateOption(session, reply.Troubles[i]);
+            reply.Troubles[i] = DiagnosticReport.CompleteCommands(session, reply.Troubles[i]);
         session.Print("health", json => WriteJson(json, reply),
             text => new ModelHealthTextReport(reply, session.Terminal.Clock).Write(text));
-        return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.BelowThin : ExitCode.Ok;
+        return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.ModelAtRisk : ExitCode.Ok;
     }
 
     private static void WriteJson(Utf8JsonWriter json, HealthReply reply)

@@ -18,7 +18,7 @@ internal static class ListDeclinedModelsCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
-        ModelDeclineRuleReport.Print("declined", session, reply, text => ModelDeclineRuleReport.WriteList(text, reply));
+        DeclineRulesReport.Print("declined", session, reply, text => DeclineRulesReport.WriteList(text, reply));
         return ExitCode.Ok;
     }
 }

@@ -241,7 +241,7 @@ internal static class NetworkCommand
             text =>
             {
                 NetworkReport.WriteText(text, reply.Network);
-                if (reply.Join is { } outcome) text.Fact("Members", outcome.Reached ? "connected" : "none reached");
+                if (reply.Join is { } outcome) text.Field("Members", outcome.Reached ? "connected" : "none reached");
                 text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
             });
         if (left is null || session.Json) return ExitCode.Ok;

@@ -24,7 +24,7 @@ internal static class OfflineDiskCommands
     {
         List<string> warnings = [];
         var models = await RunAsync(session, warnings, report =>
-            Task.FromResult(ModelCoverageOnDisks.List(disks, verify, report, warnings.Add, session.Cancellation)));
+            Task.FromResult(ModelCompletenessReport.List(disks, verify, report, warnings.Add, session.Cancellation)));
         OfflineDiskReport.Print(session, models, verify, warnings);
         return ExitCode.Ok;
     }
@@ -39,7 +39,7 @@ internal static class OfflineDiskCommands
     {
         var started = session.Terminal.Clock.GetTimestamp();
         var writer = CliSession.IsRoot && !request.Verify
-            ? RestoreFolderAccess.Choose(request.Folder, false, session) : null;
+            ? RestoreTargetPermissions.Choose(request.Folder, false, session) : null;
         if (writer is { IsDenied: true, IsRootOnly: false }) throw writer.CreateDeniedError();
         // Recovery must also work onto a new disk, which only root can write to.
         var (user, restored) = writer is { IsDenied: true }
@@ -47,7 +47,7 @@ internal static class OfflineDiskCommands
         var (result, missing) = await RunAsync(session, warnings, report =>
             RestoreFromDisksHandler.RunAsync(request, disks, user, report, warnings.Add, session.Cancellation));
         if (Directory.Exists(request.Folder))
-            restored?.TransferOwnership(result.Made, FileOwner.CurrentUserId, session.Caller?.Id ?? 0);
+            restored?.TransferOwnership(result.Made, FileOwner.CurrentUserId, session.SudoUser?.Id ?? 0);
         if (missing.Count > 0) throw OfflineDiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
         result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
         return result;
@@ -61,7 +61,7 @@ internal static class OfflineDiskCommands
             return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(() => work(at =>
                 report($"{at.Phase} {Path.GetFileName(at.File)}", (ulong)at.Bytes, (ulong)at.TotalBytes))));
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             throw new CliException((ExitCode)e.Exit, e.Code, e.Message) { Details = session.Json ? warnings : [] };
         }

@@ -64,10 +64,10 @@ internal static class OpenDashboardCommand
         if (!machine.IsRoot)
             return WriteRedirectPage(address, environment) is { } own
                 && (await machine.Run("sh", ["-c", LaunchScript, "sh", own], session.Cancellation)).Code == 0;
-        if (session.Caller is not { User: var user }) return false;
+        if (session.SudoUser is not { User: var user }) return false;
         var desktop = _desktopVariables.Where(name => environment(name) is not null)
             .ToDictionary(name => name, name => environment(name)!);
-        if (FileUserImpersonation.Run(user, () => WriteRedirectPage(address, desktop.GetValueOrDefault))
+        if (UnixUserImpersonation.Run(user, () => WriteRedirectPage(address, desktop.GetValueOrDefault))
             is not { } page) return false;
         return (await machine.Run("setpriv",
         [

@@ -118,9 +118,9 @@ internal static class RestoreCommand
         DaemonConnection daemon, Options options, CliSession session, ProgressDisplay.ProgressCallback report)
     {
         var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
-        if (options.Drill || (session.Caller?.Id ?? FileOwner.CurrentUserId) == daemonUser)
+        if (options.Drill || (session.SudoUser?.Id ?? FileOwner.CurrentUserId) == daemonUser)
             return await RestoreInDaemonAsync(daemon, options, report);
-        var writer = RestoreFolderAccess.Choose(options.Folder, options.Verify, session);
+        var writer = RestoreTargetPermissions.Choose(options.Folder, options.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
         if (writer.IsDenied && !options.Verify
             && (writer.HasUserLink || daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly))
@@ -139,7 +139,7 @@ internal static class RestoreCommand
         try
         {
             var restored = await RestoreInDaemonAsync(daemon, options, report);
-            created?.TransferOwnership(restored.Result.Made, daemonUser, session.Caller?.Id ?? 0);
+            created?.TransferOwnership(restored.Result.Made, daemonUser, session.SudoUser?.Id ?? 0);
             return restored;
         }
         catch (RpcException e) when (writer.IsDenied && DaemonErrorMapper.From(e).Code == "not-writable")
@@ -161,14 +161,14 @@ internal static class RestoreCommand
         {
             var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
             var isOverCap = client.IsOverCap && !options.Verify;
-            using var rights = FileUserImpersonation.Become(user);
+            using var rights = UnixUserImpersonation.Become(user);
             var result = await client.RunAsync(request, clock, at => report(
                     FormatPhase(at.Phase, at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
                 session.Cancellation);
             result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
             return (result, isOverCap);
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             throw new CliException((ExitCode)e.Exit, e.Code, e.Message);
         }

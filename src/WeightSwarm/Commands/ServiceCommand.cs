@@ -130,9 +130,9 @@ internal static class ServiceCommand
             },
             text =>
             {
-                text.Fact("Unit", $"{path}{(installed ? "" : " is not installed")}");
-                text.Fact("Service", $"{active}, {enabled}");
-                text.Fact(
+                text.Field("Unit", $"{path}{(installed ? "" : " is not installed")}");
+                text.Field("Service", $"{active}, {enabled}");
+                text.Field(
                     "Runs", $"as user {ServiceInstaller.User}, with its state in {SystemdServiceUnit.StateFolder}");
             });
         return ExitCode.Ok;

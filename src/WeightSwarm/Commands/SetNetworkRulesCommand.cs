@@ -89,8 +89,8 @@ internal static class SetNetworkRulesCommand
             },
             text =>
             {
-                text.Fact("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
-                text.Fact(
+                text.Field("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
+                text.Field(
                     "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
                 text.Notes(reply.Notes);
             });

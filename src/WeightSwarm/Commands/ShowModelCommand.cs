@@ -107,7 +107,7 @@ internal static class ShowModelCommand
     private static void WriteJson(System.Text.Json.Utf8JsonWriter json, ShowReply reply, Options options)
     {
         ModelJsonFields.WriteObject(json, reply.Model);
-        json.WriteFacts(reply.Facts);
+        json.WriteWeightMetadata(reply.Facts);
         ModelDependencyFormatter.Write(json, reply.Needed);
         json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
         json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
@@ -130,35 +130,35 @@ internal static class ShowModelCommand
     private static void WriteText(TextOutput text, ShowReply reply, DateTimeOffset now)
     {
         var model = reply.Model;
-        text.Fact("Name", model.Name);
-        text.Fact("Revision", model.Revision);
+        text.Field("Name", model.Name);
+        text.Field("Revision", model.Revision);
         var unlisted = UncataloguedModelMessages.Explain(model);
-        text.Fact("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
+        text.Field("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
             : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
                 $"{DisplayFormatter.FormatAge(model.AddedMs, now)}");
-        text.Fact("ID", model.InfoHashV2);
-        text.Fact("ID, v1", model.InfoHashV1);
-        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
+        text.Field("ID", model.InfoHashV2);
+        text.Field("ID, v1", model.InfoHashV1);
+        text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
         if (MissingFilesFormatter.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
-            text.Fact("Files", extent);
-        text.WriteFacts(reply.Facts);
+            text.Field("Files", extent);
+        text.WriteWeightMetadata(reply.Facts);
         foreach (var needed in reply.Needed)
-            text.Fact("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
+            text.Field("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
                 + (ModelDependencyFormatter.IsMissing(needed)
                     ? ModelDependencyFormatter.FormatRemedy(needed) : ModelDependencyFormatter.FormatState(needed)));
-        text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
-        text.Fact("Source", DisplayFormatter.OrDash(model.Source));
-        if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
-        text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
-        text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
+        text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
+        text.Field("Source", DisplayFormatter.OrDash(model.Source));
+        if (model.Origin.Length > 0) text.Field("Origin", $"{model.Origin} (not counted as a copy)");
+        text.Field("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
+        text.Field("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
             (model.Pinned ? ", pinned" : ""));
-        if (reply.Read is { } read) text.Fact("Last read", ModelLastReadReport.Format(read, now));
+        if (reply.Read is { } read) text.Field("Last read", LastReadTimesReport.Format(read, now));
         if (reply.ProofKept)
-            text.Fact("Proof",
+            text.Field("Proof",
                 $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
-        text.Fact("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
+        text.Field("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
         text.Line();
         ModelContentsReport.WriteFiles(text, reply.Files);
         text.Line();

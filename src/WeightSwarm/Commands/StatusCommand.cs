@@ -21,7 +21,7 @@ internal static class StatusCommand
         {
             StatusSummaryPrinter.Write(
                 text, reply,
-                [.. reply.Troubles.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))],
+                [.. reply.Troubles.Select(diagnostic => DiagnosticReport.CompleteCommands(session, diagnostic))],
                 session.Terminal.Clock);
             if (!text.IsWide) return;
             text.Line();

@@ -16,9 +16,9 @@ internal static class HuggingFaceTokenFinder
         var environment = session.CallerEnvironment;
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")
             return "";
-        if (session.Caller is not { } caller) return Find(environment, isOtherHub);
+        if (session.SudoUser is not { } caller) return Find(environment, isOtherHub);
         // The token file may be a link, and its contents are sent to a server, so it is read with the caller's rights.
-        if (FileUserImpersonation.Run(caller.User, () => Find(environment, isOtherHub)) is { Length: > 0 } token)
+        if (UnixUserImpersonation.Run(caller.User, () => Find(environment, isOtherHub)) is { Length: > 0 } token)
             return token;
         // Root's token is not for a server that only the caller's environment names.
         var own = session.Terminal.Environment;

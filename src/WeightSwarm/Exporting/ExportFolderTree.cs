@@ -28,7 +28,7 @@ internal sealed class ExportFolderTree(uint caller) : IDisposable
     public uint GetRecipient(SymlinkSafeFolder folder) => folder.User == 0 ? caller : folder.User;
 
     /// <summary>Gives ownership of a new file or folder to the user who ran sudo, if it was created as root.</summary>
-    public void HandOver(SymlinkSafeFolder folder, string name)
+    public void TransferOwnership(SymlinkSafeFolder folder, string name)
     {
         if (folder.User == 0 && caller != 0) FileOwner.Change(folder.GetEntryPath(name), 0, caller);
     }
@@ -62,7 +62,7 @@ internal sealed class ExportFolderTree(uint caller) : IDisposable
         {
             parent.Create(name);
             _created.Push((parent, name));
-            HandOver(parent, name);
+            TransferOwnership(parent, name);
             folder = parent.Open(name);
         }
         return folder is null ? null : _open[path] = folder;

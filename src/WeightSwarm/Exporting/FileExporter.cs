@@ -72,7 +72,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 if (isReflink) verifier.Verify(file, target);
                 else Copy(file, source, target, folder);
                 RandomAccess.FlushToDisk(target);
-                tree.HandOver(folder, name);
+                tree.TransferOwnership(folder, name);
                 return !isReflink;
             }
         }

@@ -98,7 +98,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
         var (folder, name) = (tree.CreateParent(link), Path.GetFileName(link));
         var target = Path.GetRelativePath(Path.GetDirectoryName(link)!, ResolvePath(file.Path));
         folder.Run(name, at => File.CreateSymbolicLink(at, target));
-        tree.HandOver(folder, name);
+        tree.TransferOwnership(folder, name);
     }
 
     private void Write(string path, string text)
@@ -106,7 +106,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
         var (folder, name) = (tree.CreateParent(path), Path.GetFileName(path));
         using var file = folder.Run(name, at => File.OpenHandle(at, FileMode.CreateNew, FileAccess.Write));
         RandomAccess.Write(file, Encoding.UTF8.GetBytes(text), 0);
-        tree.HandOver(folder, name);
+        tree.TransferOwnership(folder, name);
     }
 
     private static CliException CreateConflictError(string path) => new(

@@ -23,14 +23,14 @@ internal static class AddModelPreviewReport
         {
             text.Line(GetHeadline(model));
             if (model.Problem is not null) continue;
-            text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
-            text.Fact("Licence", DisplayFormatter.OrDash(model.Licence));
-            text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
+            text.Field(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
+            text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
+            text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
                 text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
             if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
             foreach (var needed in model.Needed)
-                text.Fact("Needs",
+                text.Field("Needs",
                     $"{ModelDependencyFormatter.FormatName(needed)}: {ModelDependencyFormatter.FormatState(needed)}");
             text.Notes(model.Notes);
         }

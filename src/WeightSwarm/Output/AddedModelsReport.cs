@@ -48,7 +48,7 @@ internal static class AddedModelsReport
     private static void Write(Utf8JsonWriter json, AddResult result)
     {
         ModelJsonFields.WriteObject(json, result.Model);
-        json.WriteFacts(result.Facts);
+        json.WriteWeightMetadata(result.Facts);
         json.WriteBoolean("existing", result.Existing);
         json.WriteBoolean("held", result.Held);
         json.WriteBoolean("proposed", result.Proposed);
@@ -63,13 +63,13 @@ internal static class AddedModelsReport
     {
         var model = result.Model;
         text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}");
-        text.Fact("ID", model.InfoHashV2);
-        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
+        text.Field("ID", model.InfoHashV2);
+        text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
             + Plural.Format(model.Slices, "part"));
-        text.WriteFacts(result.Facts);
-        text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
+        text.WriteWeightMetadata(result.Facts);
+        text.Field("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
             + (result.Preserved && !result.Held ? "" : ", including this one"));
-        text.Fact("Copies", result.Proposed
+        text.Field("Copies", result.Proposed
             ? $"{model.TargetCopies} wanted, if a curator accepts the model; 'weightswarm proposals' shows the status"
             : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
                 "exist");

@@ -34,7 +34,7 @@ internal static class DiagnosticReport
     /// Returns the diagnostic with its suggested commands completed by <see cref="SuggestedCommandRewriter"/>. Text
     /// output does this by itself, but JSON output does not.
     /// </summary>
-    public static TroubleInfo WithStateOption(CliSession session, TroubleInfo diagnostic)
+    public static TroubleInfo CompleteCommands(CliSession session, TroubleInfo diagnostic)
     {
         if (session.Terminal.Commands is not { } commands) return diagnostic;
         var adjusted = diagnostic.Clone();

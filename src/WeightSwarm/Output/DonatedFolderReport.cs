@@ -18,7 +18,7 @@ internal static class DonatedFolderReport
         {
             WriteText(text, reply.Donations);
             NodeDrainReport.WriteText(text, reply.Releases, reply.Trash, session.Terminal.Clock.GetUtcNow());
-            foreach (var warning in reply.Warnings) text.Fact("Warning", warning);
+            foreach (var warning in reply.Warnings) text.Field("Warning", warning);
             text.Notes(reply.Notes);
         });
 
@@ -60,7 +60,7 @@ internal static class DonatedFolderReport
         }
         text.Table(table);
         if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)
-            text.Fact("Cached",
+            text.Field("Cached",
                 $"{ByteSize.Format(cached)} fetched on demand for programs that load models; not counted as copies");
     }
 }

@@ -35,14 +35,14 @@ internal static class GitCommitProofReport
     {
         text.Line($"The files of {model.Name} match this commit (verified offline just now).");
         text.Line();
-        text.Fact("Commit", proof.Commit);
-        if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
-        text.Fact("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
-        if (proof.Author != proof.Committer) text.Fact("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
-        text.Fact("Signature", proof.Signed ? "the commit has one; git can verify it with the signer's key" : "none");
-        text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: " +
+        text.Field("Commit", proof.Commit);
+        if (proof.Title.Length > 0) text.Field("Title", proof.Title);
+        text.Field("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
+        if (proof.Author != proof.Committer) text.Field("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
+        text.Field("Signature", proof.Signed ? "the commit has one; git can verify it with the signer's key" : "none");
+        text.Field("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: " +
             $"{proof.FilesBySha256} identified by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
-        text.Fact("Compared", FormatCompared(proof));
+        text.Field("Compared", FormatCompared(proof));
         text.Line();
         text.Line(
             "Only the commit id establishes where this model came from: compare it with an independent source, such " +

@@ -190,7 +190,7 @@ internal sealed class ModelHealthTextReport
         if (GetRisk(model) != "safe"
             && (model.Risk != UnreachableHolderFormatter.Risk || model.Counted < model.TargetCopies))
             yield return DescribeShortfall(model);
-        if (model.HasWhole && model.Whole < model.Counted) yield return CompleteCopyCountFormatter.Describe(model);
+        if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);

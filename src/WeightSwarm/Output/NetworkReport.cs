@@ -48,21 +48,21 @@ internal static class NetworkReport
     {
         if (network is null)
         {
-            text.Fact("Network", "none: weightswarm network create NAME, or weightswarm network join INVITE");
+            text.Field("Network", "none: weightswarm network create NAME, or weightswarm network join INVITE");
             return;
         }
         if (!network.CharterKnown)
         {
-            text.Fact("Network", $"{network.NetworkId}; its rules have not been received yet");
+            text.Field("Network", $"{network.NetworkId}; its rules have not been received yet");
             return;
         }
-        text.Fact("Network", $"{network.Name} ({network.NetworkId}){FormatRole(network)}");
-        text.Fact("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
+        text.Field("Network", $"{network.Name} ({network.NetworkId}){FormatRole(network)}");
+        text.Field("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
             + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
             + (network.MakeRoom ? "; nodes with full disks make room for new models" : "")
             + (network.Pace == "drill" ? "; short timers for testing" : ""));
-        text.Fact("Models", network.Private
+        text.Field("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"
             : "public: anyone can find and fetch them over BitTorrent");
     }

@@ -8,31 +8,31 @@ internal static class NodeDetailsPrinter
     public static void Write(TextOutput text, StatusReply reply, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
-        text.Fact("Node", reply.NodeId);
-        text.Fact("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
-        text.Fact("State in", reply.StateFolder);
-        text.Fact("Listens on",
+        text.Field("Node", reply.NodeId);
+        text.Field("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
+        text.Field("State in", reply.StateFolder);
+        text.Field("Listens on",
             $"{FormatListenAddresses(reply)}: gossip {reply.Ports?.Gossip}, BitTorrent {reply.Ports?.Torrent}; " +
             $"HTTP {reply.Ports?.Http} (local only)");
         foreach (var endpoint in reply.Endpoints)
-            text.Fact("Seen at", endpoint.GossipPort > 0
+            text.Field("Seen at", endpoint.GossipPort > 0
                 ? $"{endpoint.Ip}: gossip {endpoint.GossipPort}, BitTorrent {endpoint.TorrentPort}"
                 : $"{endpoint.Ip}: not reachable by other nodes");
         if (reply.Reach is { } reach)
         {
-            text.Fact("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
-            if (reach.Announced > 0) text.Fact("Announced", FormatAnnouncements(reach));
-            text.Fact("Router", FormatPortMappings(reach));
+            text.Field("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
+            if (reach.Announced > 0) text.Field("Announced", FormatAnnouncements(reach));
+            text.Field("Router", FormatPortMappings(reach));
         }
         NetworkReport.WriteText(text, reply.Network);
-        text.Fact("Holds", $"{Plural.Format(reply.SlicesHeld, "part")} of " +
+        text.Field("Holds", $"{Plural.Format(reply.SlicesHeld, "part")} of " +
             $"{Plural.Format(reply.ModelsHeld, "model")}, {ByteSize.FormatCompact(reply.BytesHeld)}; downloading " +
             $"{Plural.Format(reply.SlicesFetching, "part")}");
         if (reply.Audits is { } audits)
-            text.Fact("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
+            text.Field("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
                 "slow (recent audits of other nodes' copies)");
-        if (reply.Limits is { } limits) text.Fact("Limits", BandwidthLimitsReport.Format(limits, clock));
-        ModelLastReadReport.WriteText(text, reply.Reads, now);
+        if (reply.Limits is { } limits) text.Field("Limits", BandwidthLimitsReport.Format(limits, clock));
+        LastReadTimesReport.WriteText(text, reply.Reads, now);
         text.Line();
         DonatedFolderReport.WriteText(text, reply.Donations);
     }

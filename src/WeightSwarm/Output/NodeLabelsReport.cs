@@ -23,10 +23,10 @@ internal static class NodeLabelsReport
 
     private static void WriteText(TextOutput text, LabelsReply reply)
     {
-        text.Fact("Operator", FormatLabel(reply.Operator, (uint)reply.SameOperator.Count));
-        text.Fact("Site", FormatLabel(reply.Site, (uint)reply.SameSite.Count));
-        text.Fact("ASN", FormatLabel(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));
-        text.Fact("Country", FormatLabel(reply.Country, reply.OthersInCountry));
+        text.Field("Operator", FormatLabel(reply.Operator, (uint)reply.SameOperator.Count));
+        text.Field("Site", FormatLabel(reply.Site, (uint)reply.SameSite.Count));
+        text.Field("ASN", FormatLabel(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));
+        text.Field("Country", FormatLabel(reply.Country, reply.OthersInCountry));
         text.Line(reply.Domains switch
         {
             "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",

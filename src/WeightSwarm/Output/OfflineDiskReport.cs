@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 internal static class OfflineDiskReport
 {
     public static void Print(
-        CliSession session, IReadOnlyList<ModelCoverageOnDisks> models, bool verified, IEnumerable<string> warnings)
+        CliSession session, IReadOnlyList<ModelCompletenessReport> models, bool verified, IEnumerable<string> warnings)
     {
         session.Print("ls-disks",
             json =>
@@ -42,7 +42,7 @@ internal static class OfflineDiskReport
         (range.FirstSlice == range.LastSlice
             ? $"(part {range.FirstSlice})" : $"(parts {range.FirstSlice}-{range.LastSlice})");
 
-    private static string GetState(ModelCoverageOnDisks model, bool verified) => model.Missing switch
+    private static string GetState(ModelCompletenessReport model, bool verified) => model.Missing switch
     {
         null => "no-metadata",
         { Count: > 0 } => "partial",
@@ -50,7 +50,7 @@ internal static class OfflineDiskReport
     };
 
     private static void WriteText(
-        TextOutput text, IReadOnlyList<ModelCoverageOnDisks> models, bool verified, bool isWide)
+        TextOutput text, IReadOnlyList<ModelCompletenessReport> models, bool verified, bool isWide)
     {
         if (models.Count == 0)
         {
@@ -75,7 +75,7 @@ internal static class OfflineDiskReport
 
     private static string FormatSize(long? bytes) => bytes is null ? "-" : ByteSize.FormatCompact((ulong)bytes);
 
-    private static void WriteJson(Utf8JsonWriter json, ModelCoverageOnDisks model, bool verified)
+    private static void WriteJson(Utf8JsonWriter json, ModelCompletenessReport model, bool verified)
     {
         json.WriteString("name", model.Entry?.Model);
         json.WriteString("revision", model.Entry?.Revision);

@@ -35,13 +35,13 @@ internal static class RemoteAccessReport
             },
             text =>
             {
-                text.Fact("local", local);
-                text.Fact("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
+                text.Field("local", local);
+                text.Field("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
                     : $"{reply.Url} (listening on {reply.Listen})".TrimStart());
-                text.Fact("password", (reply.HasPassword ? "set" : "none")
+                text.Field("password", (reply.HasPassword ? "set" : "none")
                     + (reply.PasswordFile.Length > 0 ? $", from {reply.PasswordFile}" : ""));
-                text.Fact("token", reply.HasToken ? "set" : "none");
-                text.Fact("signed in", Plural.Format(reply.Sessions, "browser"));
+                text.Field("token", reply.HasToken ? "set" : "none");
+                text.Field("signed in", Plural.Format(reply.Sessions, "browser"));
             });
         PrintNextSteps(session, reply);
     }

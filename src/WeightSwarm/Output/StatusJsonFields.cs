@@ -33,7 +33,7 @@ internal static class StatusJsonFields
         WriteAudits(json, reply.Audits);
         BandwidthLimitsReport.WriteInForce(json, "limits", reply.Limits);
         PauseReport.WriteFields(json, reply.Paused);
-        ModelLastReadReport.WriteFields(json, reply.Reads);
+        LastReadTimesReport.WriteFields(json, reply.Reads);
         json.WriteStrings("warnings", reply.Warnings);
         DiagnosticReport.WriteFields(json, reply.Troubles);
         json.WriteNumber("models_only_here", reply.ModelsOnlyHere);

@@ -20,19 +20,19 @@ internal static class StatusSummaryPrinter
         text.Hanging("", FormatStored(reply));
         if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
         text.Line();
-        text.Fact("Your disk", FormatDisk(reply));
-        text.Fact("Now", FormatActivity(reply, diagnostics));
-        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("Fetching", FormatFetch(fetch, clock));
+        text.Field("Your disk", FormatDisk(reply));
+        text.Field("Now", FormatActivity(reply, diagnostics));
+        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, clock));
         if (reply.Fetches.Count > MaxFetches)
-            text.Fact("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
-        if (reply.Limits?.Monthly is { } month) text.Fact("This month", TrafficFormatter.FormatMonth(month));
-        if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Fact("Relay", relay);
-        text.Fact("Network", FormatNetwork(reply));
+            text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+        if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));
+        if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Field("Relay", relay);
+        text.Field("Network", FormatNetwork(reply));
         if (reply.Reach is { UnreachableHolders.Count: > 0 } reach)
-            text.Fact("No path to", UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders));
+            text.Field("No path to", UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
-        if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");
+        if (notes.Count > 0) text.Field("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");
     }
 
     private static string FormatStored(StatusReply reply)

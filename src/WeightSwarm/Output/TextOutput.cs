@@ -57,7 +57,7 @@ internal sealed class TextOutput
     public void Unwrapped(string text) => Write([new TableCell(text)]);
 
     /// <summary>Writes a label and its value, aligned with other such lines.</summary>
-    public void Fact(string label, string value)
+    public void Field(string label, string value)
     {
         var start = $"{label + ":",-12} ";
         value = Commands?.Complete(value) ?? value;
@@ -76,8 +76,8 @@ internal sealed class TextOutput
     {
         const string Warning = "warning: ";
         foreach (var note in notes)
-            if (note.StartsWith(Warning, StringComparison.Ordinal)) Fact("Warning", note[Warning.Length..]);
-            else Fact("Note", note);
+            if (note.StartsWith(Warning, StringComparison.Ordinal)) Field("Warning", note[Warning.Length..]);
+            else Field("Note", note);
     }
 
     /// <summary>Writes a prefix followed by text with a hanging indent.</summary>

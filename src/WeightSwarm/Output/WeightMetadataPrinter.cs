@@ -9,7 +9,7 @@ internal static class WeightMetadataPrinter
     /// Writes the weight metadata as the JSON field "facts", which is null if the files were not inspected. If unknown,
     /// "parameters" and a data type's "bytes" are 0, and "architecture" is null.
     /// </summary>
-    public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts) =>
+    public static void WriteWeightMetadata(this Utf8JsonWriter writer, ModelFactsInfo? facts) =>
         writer.WriteObject("facts", facts, WriteFields);
 
     private static void WriteFields(Utf8JsonWriter writer, ModelFactsInfo facts)
@@ -33,17 +33,17 @@ internal static class WeightMetadataPrinter
     }
 
     /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
-    public static void WriteFacts(this TextOutput text, ModelFactsInfo? facts)
+    public static void WriteWeightMetadata(this TextOutput text, ModelFactsInfo? facts)
     {
         if (facts is null) return;
-        text.Fact("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
+        text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
-        if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
-        text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
-        text.Fact("Hazards", string.Join(", ", facts.Hazards));
+        if (facts.Dtypes.Count > 0) text.Field("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
+        text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
+        text.Field("Hazards", string.Join(", ", facts.Hazards));
         if (facts.BrokenFiles > 0)
-            text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, kept unchanged");
-        if (facts.MadeFrom.Count > 0) text.Fact("Made from", string.Join(", ", facts.MadeFrom));
+            text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, kept unchanged");
+        if (facts.MadeFrom.Count > 0) text.Field("Made from", string.Join(", ", facts.MadeFrom));
     }
 
     private static string FormatDtype(DtypeInfo dtype) =>

@@ -69,7 +69,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             if (!CanOffer) throw AddHint(error);
             var files = new ServiceAcls(machine).ListSelected(path, createFilter());
-            if (!await OpenForReadingAsync([(path, files)])) throw;
+            if (!await OfferReadAccessAsync([(path, files)])) throw;
             return await work();
         }
     }
@@ -77,12 +77,12 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// <summary>Offers to let the service read some folders. Returns false if there is nothing to change.</summary>
     /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
     /// <exception cref="CliException">The user declined, or a folder cannot be opened.</exception>
-    public async Task<bool> OpenForReadingAsync(IEnumerable<(string Path, IEnumerable<string> Files)> wanted)
+    public async Task<bool> OfferReadAccessAsync(IEnumerable<(string Path, IEnumerable<string> Files)> wanted)
     {
-        List<ServiceReadableFolder> folders = [];
+        List<FolderReadGrant> folders = [];
         foreach (var (path, files) in wanted)
             folders.Add(
-                _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.Caller?.User));
+                _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.SudoUser?.User));
         folders.RemoveAll(folder => folder.Binds.Count + folder.Acls.Count == 0);
         if (folders.Count == 0) return false;
         Confirm($"The service is sandboxed and cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
@@ -100,7 +100,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         Details = ["With --yes, this command gives the service access to the folder and continues."],
     };
 
-    private static IEnumerable<string> Describe(ServiceWritableFolder folder)
+    private static IEnumerable<string> Describe(FolderWriteGrant folder)
     {
         if (folder.Volume is { IsWritable: false } volume)
             yield return $"remount {volume.MountPoint} and add it to /etc/fstab; its file system has no file " +
@@ -129,7 +129,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     }
 
     private async Task GrantAsync(
-        IReadOnlyList<ServiceWritableFolder> writable, IReadOnlyList<ServiceReadableFolder> readable)
+        IReadOnlyList<FolderWriteGrant> writable, IReadOnlyList<FolderReadGrant> readable)
     {
         await _installer.GrantAndRestartAsync(writable, readable);
         var clock = session.Terminal.Clock;

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Service;
 /// <summary>
 /// A folder that the service's user owns and will write to. <c>Line</c> is its directive in the systemd drop-in.
 /// </summary>
-internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line)
+internal sealed record FolderWriteGrant(string Path, bool Exists, string Line)
 {
     /// <summary>The folder's volume if it is FAT or NTFS, which have no Unix file owners; otherwise null.</summary>
     public FatOrNtfsVolume? Volume { get; init; }
@@ -19,7 +19,7 @@ internal sealed record ServiceWritableFolder(string Path, bool Exists, string Li
 /// A file or folder that the service will read. <c>Binds</c> are the paths under home folders to bind-mount into its
 /// systemd sandbox. <c>Acls</c> are the ACL entries that the service's user needs.
 /// </summary>
-internal sealed record ServiceReadableFolder(string Path, IReadOnlyList<string> Binds, IReadOnlyList<ServiceAcl> Acls);
+internal sealed record FolderReadGrant(string Path, IReadOnlyList<string> Binds, IReadOnlyList<ServiceAcl> Acls);
 
 /// <summary>
 /// Gives the system service access to the user's folders. Never changes the owner of an existing folder or the rights
@@ -34,7 +34,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// anything.
     /// </summary>
     /// <exception cref="CliException">The path cannot be used.</exception>
-    public async Task<ServiceWritableFolder> ChooseAsync(string path)
+    public async Task<FolderWriteGrant> ChooseAsync(string path)
     {
         // The rules apply to where a link leads, and the daemon records a donation by its real path.
         path = machine.FindRealPath(path) ?? throw new CliException(
@@ -58,7 +58,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             throw new CliException(ExitCode.Refused, "folder-taken",
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
-        return new ServiceWritableFolder(
+        return new FolderWriteGrant(
             folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(await GetPathToGrantAsync(folder)))
         {
             Volume = volume,
@@ -68,7 +68,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
 
     /// <summary>Creates the folder if necessary and checks that the service's user can write to it.</summary>
     /// <exception cref="CliException">The volume or a parent folder denies access.</exception>
-    public async Task CreateAsync(ServiceWritableFolder folder)
+    public async Task CreateAsync(FolderWriteGrant folder)
     {
         if (folder.Volume is { IsWritable: false } volume)
         {
@@ -93,14 +93,14 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// the service. Files there that are not world-readable stay unreadable. Changes nothing.
     /// </summary>
     /// <exception cref="CliException">The path does not exist.</exception>
-    public async Task<ServiceReadableFolder> ChooseVisibleAsync(string path)
+    public async Task<FolderReadGrant> ChooseVisibleAsync(string path)
     {
         var real = GetExistingRealPath(path);
         if (await FindUnreadableAsync(real) is { } unreadable)
             log($"'{unreadable}' is not world-readable, so the service may be unable to read it; run `add` or " +
                 "`adopt` with sudo to give the service access to the model files");
         string[] visible = [path, real, .. await FindLinkedFoldersAsync(real)];
-        return new ServiceReadableFolder(
+        return new FolderReadGrant(
             path, [.. visible.Where(ServicePathRules.IsHome).Distinct()], _acls.FindToReach(real));
     }
 
@@ -112,7 +112,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// <param name="caller">The user who ran sudo; null for root.</param>
     /// <exception cref="CliException">The path is missing, is a whole home folder, or is closed to the
     /// caller.</exception>
-    public ServiceReadableFolder ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
+    public FolderReadGrant ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
     {
         var real = GetExistingRealPath(path);
         // For a link, grant only its target file, or the whole folder if that is a cache's blobs folder.
@@ -126,7 +126,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         // The caller cannot choose where a system-wide cache such as Ollama's is, so need not be able to read it.
         var isSystemCache = path == real && ServicePathRules.IsSystem(real);
         foreach (var target in reached) CheckCanOffer(target, isSystemCache && target == real ? null : caller);
-        return new ServiceReadableFolder(
+        return new FolderReadGrant(
             path, [.. reached.Prepend(path).Where(ServicePathRules.IsHome).Distinct()],
             _acls.FindToRead(real, files, caller));
     }
@@ -136,7 +136,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// service's sandbox.
     /// </summary>
     /// <exception cref="CliException">The folder cannot be made readable.</exception>
-    public async Task<IEnumerable<string>> OpenAsync(ServiceReadableFolder folder)
+    public async Task<IEnumerable<string>> GrantReadAsync(FolderReadGrant folder)
     {
         AddAcls(folder.Acls);
         if (folder.Binds.Count == 0 && !await TestAccessAsync("-r", folder.Path))
@@ -178,7 +178,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 "to a folder of your own");
     }
 
-    private void CreateFolder(ServiceWritableFolder folder)
+    private void CreateFolder(FolderWriteGrant folder)
     {
         var path = machine.ResolvePath(folder.Path);
         // The path may have changed while the user was being asked.

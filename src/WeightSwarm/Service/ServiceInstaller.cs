@@ -43,12 +43,12 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable, bool start)
     {
         RequireRoot("install");
-        var chosen = new List<ServiceWritableFolder>();
+        var chosen = new List<FolderWriteGrant>();
         foreach (var path in writable) chosen.Add(await _folders.ChooseAsync(path));
         await CreateUserAsync();
         await RunAsync(
             "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
-        var reads = new List<ServiceReadableFolder>();
+        var reads = new List<FolderReadGrant>();
         foreach (var path in readable) reads.Add(await _folders.ChooseVisibleAsync(path));
         await GrantAsync(chosen, reads);
         _program.Copy();
@@ -63,7 +63,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
 
     /// <summary>Gives the installed service access to more folders, and restarts it in its new sandbox.</summary>
     public async Task GrantAndRestartAsync(
-        IEnumerable<ServiceWritableFolder> writable, IEnumerable<ServiceReadableFolder> readable)
+        IEnumerable<FolderWriteGrant> writable, IEnumerable<FolderReadGrant> readable)
     {
         await GrantAsync(writable, readable);
         await RunSystemctlAsync("daemon-reload");
@@ -140,7 +140,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     }
 
     private async Task GrantAsync(
-        IEnumerable<ServiceWritableFolder> writable, IEnumerable<ServiceReadableFolder> readable)
+        IEnumerable<FolderWriteGrant> writable, IEnumerable<FolderReadGrant> readable)
     {
         var grants = await ReadGrantsAsync();
         foreach (var folder in writable)
@@ -149,7 +149,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             grants.Add(folder.Line);
         }
         foreach (var folder in readable)
-            foreach (var line in await _folders.OpenAsync(folder)) grants.Add(line);
+            foreach (var line in await _folders.GrantReadAsync(folder)) grants.Add(line);
         if (!grants.IsEmpty)
             WorldReadableFileWriter.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
     }

@@ -35,15 +35,15 @@ internal static class SetupReport
             text =>
             {
                 NetworkReport.WriteText(text, status.Network);
-                text.Fact("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
-                foreach (var warning in warnings) text.Fact("Warning", warning);
-                if (user is not null) text.Fact("Access", $"{user} can run weightswarm without sudo");
-                if (HasSingleCopy(status)) text.Fact("Copies", "one of each model; you have turned off the warning");
-                text.Fact("Reachable", reachability.Text);
+                text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
+                foreach (var warning in warnings) text.Field("Warning", warning);
+                if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
+                if (HasSingleCopy(status)) text.Field("Copies", "one of each model; you have turned off the warning");
+                text.Field("Reachable", reachability.Text);
                 text.Notes(reachability.Advice);
                 text.Line();
                 // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
-                Action<string> suggest = user is not null && user == session.Caller?.Name
+                Action<string> suggest = user is not null && user == session.SudoUser?.Name
                     ? text.Unwrapped : line => text.Line(line);
                 if (status.Donations.Count > 0) suggest("Next, add a model: `weightswarm add ORG/MODEL`");
                 else text.Line("Next, share a model that is on this machine: `weightswarm add FOLDER`");

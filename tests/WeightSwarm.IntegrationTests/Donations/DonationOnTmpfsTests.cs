@@ -66,7 +66,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
         Assert.Equal(DonatedFolderState.Away, status.State);
         Assert.Contains("not mounted", status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
-        Assert.Equal(DonateOutcome.Away, _ledger.Donate(5 * Mebi, _volume.Folder).Outcome);
+        Assert.Equal(DonateOutcome.Unavailable, _ledger.Donate(5 * Mebi, _volume.Folder).Outcome);
         Assert.Empty(Directory.GetFileSystemEntries(_volume.Folder));
 
         _volume.Mount();

@@ -17,7 +17,7 @@ public sealed class StoreOnPoolTests
         await AssertRefusedAsync();
 
         using var again = NodeStore.Open(disk.Folder, TimeProvider.System);
-        Assert.Null(again.Rescue);
+        Assert.Null(again.LastRecovery);
         Assert.True(again.Sequence.Next(0) > last);
 
         async Task AssertRefusedAsync()

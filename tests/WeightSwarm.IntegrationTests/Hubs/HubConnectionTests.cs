@@ -27,7 +27,7 @@ public sealed class HubConnectionTests
         var model = new HubRepository(Model, ModelFolder.Create(work.At("model"), seed: 1, shards: 2, 1024));
         await using var hub = await HubUnderTest.StartAsync(model);
         using var proxy = new ProxyUnderTest(hub.Url);
-        var access = new HubConnectionInfo(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
+        var access = new HuggingFaceConnection(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
         var options = new DaemonOptions { StateFolder = work.Path };
         using var origins = new WebSeedRegistry(options, _clock, NullLogger<WebSeedRegistry>.Instance);
 
@@ -50,7 +50,7 @@ public sealed class HubConnectionTests
     {
         using var proxy = new ProxyUnderTest("http://127.0.0.1:9");
 
-        var error = await Assert.ThrowsAsync<ControlException>(
+        var error = await Assert.ThrowsAsync<CommandException>(
             () => ReadAsync($"{scheme}://hub.invalid", CreateOptions(credentials + proxy.Authority)));
 
         Assert.Contains($"the proxy http://{proxy.Authority} {expected}", error.Message, StringComparison.Ordinal);
@@ -64,9 +64,9 @@ public sealed class HubConnectionTests
         using var proxy = new ProxyUnderTest("http://127.0.0.1:9");
         var options = CreateOptions(proxy.Url);
 
-        var onLoopback = await Assert.ThrowsAsync<ControlException>(
+        var onLoopback = await Assert.ThrowsAsync<CommandException>(
             () => ReadAsync(Hub, options with { Listen = IPAddress.Loopback }));
-        var whileDown = await Assert.ThrowsAsync<ControlException>(
+        var whileDown = await Assert.ThrowsAsync<CommandException>(
             () => ReadAsync(Hub, options with { ListenInterface = "missing0" }));
 
         Assert.Equal("address-refused", onLoopback.Code);
@@ -88,7 +88,7 @@ public sealed class HubConnectionTests
         await server.AuthenticateAsServerAsync(certificate).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        var error = await Assert.ThrowsAsync<ControlException>(() => reading);
+        var error = await Assert.ThrowsAsync<CommandException>(() => reading);
         Assert.Contains("issued by 'Company Filter') is not trusted", error.Message, StringComparison.Ordinal);
         Assert.Contains("update-ca-certificates", error.Message, StringComparison.Ordinal);
     }

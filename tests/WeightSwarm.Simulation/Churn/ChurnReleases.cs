@@ -50,14 +50,14 @@ internal abstract class ChurnReleases(ChurnWorld world)
         }
         var step = GetNextStep(node, key, release);
         if (step.Action == ReplicaDeletionAction.Challenge)
-            step = GetNextStep(node, key, RecordProofs(step.Release, key.Slice));
-        _releases[key] = step.Release;
+            step = GetNextStep(node, key, RecordProofs(step.Attempt, key.Slice));
+        _releases[key] = step.Attempt;
         if (step.Action is ReplicaDeletionAction.Drop or ReplicaDeletionAction.Complete) _releases.Remove(key);
         if (step.Action == ReplicaDeletionAction.Withdraw) world.Figures.TrimsWithdrawn++;
         if (step.Action == ReplicaDeletionAction.Complete) world.RemoveCopy(node, key.Slice);
         if (_releases.ContainsKey(key))
             world.Schedule(
-                Math.Max(step.Release.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
+                Math.Max(step.Attempt.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
                 key.Node);
     }
 
@@ -65,11 +65,11 @@ internal abstract class ChurnReleases(ChurnWorld world)
         ChurnNode node, (int Slice, int Node) key, ReplicaDeletionAttempt release) =>
         new ReplicaDeletionProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
 
-    private DeletionSafetyFacts GetFacts((int Slice, int Node) key) => new()
+    private ReplicaDeletionInput GetFacts((int Slice, int Node) key) => new()
     {
         Target = world.Setting.Policy.Copies,
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
-            .OrderBy(n => n.Id).Select(n => new OtherSliceHolder(n.Id, [], n.IsPresent))],
+            .OrderBy(n => n.Id).Select(n => new PeerReplica(n.Id, [], n.IsPresent))],
         Intents = [.. GetIntents(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
         IsFragment = _fragments.Contains(key),
         Wanted = world.Slices[key.Slice].Present > (_fragments.Contains(key) ? world.Setting.Policy.Copies : TrimFloor),

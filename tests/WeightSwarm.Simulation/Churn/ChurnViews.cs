@@ -12,8 +12,8 @@ internal sealed class ChurnViews(ChurnWorld world)
         new ImmutableArray<ModelSlicesOnNode>[world.Catalogue.Models.Length];
     private readonly int[] _holderCounts = new int[world.Slices.Length];
     // A claim stays in the view after it is fulfilled, until its record expires. The latest per node is enough.
-    private readonly List<(SliceFetchAnnouncement Claim, long ExpiresMs)>[] _fulfilled =
-        [.. world.Catalogue.Models.Select(_ => new List<(SliceFetchAnnouncement, long)>())];
+    private readonly List<(FetchClaim Claim, long ExpiresMs)>[] _fulfilled =
+        [.. world.Catalogue.Models.Select(_ => new List<(FetchClaim, long)>())];
     private readonly List<NetworkMemberSnapshot?> _members = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> _nodes =
         ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty;
@@ -31,7 +31,7 @@ internal sealed class ChurnViews(ChurnWorld world)
         var claim = ToClaim(transfer);
         var known = _fulfilled[world.Slices[transfer.Slice].Model.Number];
         known.RemoveAll(other => other.Claim.Node == claim.Node || other.ExpiresMs < world.NowMs);
-        known.Add((claim, world.NowMs + world.Timings.GetAcquireDelays(transfer.Urgency).ClaimTtlMs));
+        known.Add((claim, world.NowMs + world.Timings.GetFetchDelays(transfer.Urgency).ClaimTtlMs));
     }
 
     /// <summary>Returns a view of all nodes and the given models.</summary>
@@ -70,7 +70,7 @@ internal sealed class ChurnViews(ChurnWorld world)
             model.Entry, GetHolders(model), [.. claims.OrderBy(claim => claim.Slice).ThenBy(claim => claim.Node)]);
     }
 
-    private SliceFetchAnnouncement ToClaim(Transfer transfer) => new(
+    private FetchClaim ToClaim(Transfer transfer) => new(
         world.Nodes[transfer.Fetcher].Id, transfer.Slice - world.Slices[transfer.Slice].Model.FirstSlice, 0,
         transfer.Score, transfer.Percent, transfer.Source >= 0 ? world.NowMs : transfer.ProgressAtMs);
 

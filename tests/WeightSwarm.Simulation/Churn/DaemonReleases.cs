@@ -34,7 +34,7 @@ internal sealed class DaemonReleases(ChurnWorld world, ChurnViews views) : Churn
             {
                 if (order.IsKeeper(node.Id)) continue;
                 var isFragment = order.IsFragment(node.Id);
-                var reader = new DeletionSafetyFactsReader(view, node.Id, World.Now);
+                var reader = new ReplicaDeletionInputReader(view, node.Id, World.Now);
                 foreach (var slice in slices)
                     if ((isFragment || _aboveSinceMs[slice].Margin <= settledMs)
                         && World.Slices[slice].Holders.Contains(node.Number)

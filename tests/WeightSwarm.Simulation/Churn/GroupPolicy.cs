@@ -31,7 +31,7 @@ internal sealed class OpenDeficit
 /// <summary>
 /// The policy of daemons that rank nodes separately for each group of slices, for comparison. It is built from Core's
 /// rules: <see cref="RendezvousHashing"/> for ranking, and <see cref="SliceFetchScheduler"/> and
-/// <see cref="FetchAnnouncementBudget"/> for who fetches when. For models of one slice it is the daemon's policy.
+/// <see cref="FetchClaimBudget"/> for who fetches when. For models of one slice it is the daemon's policy.
 /// </summary>
 internal sealed class GroupPolicy : RepairPolicy
 {
@@ -273,7 +273,7 @@ internal sealed class GroupPolicy : RepairPolicy
             IsStarted = true,
             Candidates = new FetchCandidateRank(rank, World.Present.Count, 0),
             JitterMs = RendezvousHashing.GetJitterMs(digest, node.Digest, number - model.FirstSlice,
-                World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
+                World.Timings.GetFetchDelays(deficit.Tally.Urgency).StepMs / 5),
             Obstacle = deficit.Tally.Sources == 0 ? "no source"
                 : node.Fetching.Exists(f => f.Slice == number) ? "fetches it already" : null,
         };
@@ -312,9 +312,9 @@ internal sealed class GroupPolicy : RepairPolicy
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };
 
-    private FetchAnnouncementBudget CreateBudget(ChurnNode node)
+    private FetchClaimBudget CreateBudget(ChurnNode node)
     {
-        var budget = new FetchAnnouncementBudget(World.Setting.Policy, GetSituation(node));
+        var budget = new FetchClaimBudget(World.Setting.Policy, GetSituation(node));
         foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
         return budget;
     }

@@ -30,7 +30,7 @@ internal abstract class RepairPolicy(ChurnWorld world) : ChurnPolicy(world)
     private long GetClaimTimeoutMs(int number)
     {
         var slice = World.Slices[number];
-        return World.Timings.GetAcquireDelays(
+        return World.Timings.GetFetchDelays(
             ReplicaDeficitCalculator.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
             .ClaimTtlMs;
     }

@@ -45,7 +45,7 @@ internal sealed class ProofTally
         var outcome = lost ? StorageChallengeOutcome.Offline : fault is null
             ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Failed;
         var copy = new ReplicaKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
-        tracker.RecordOutcome(copy, outcome, 1, new ConditionsAtAuditEnd(trial, true, 0, false), TimingProfile.Real);
+        tracker.RecordOutcome(copy, outcome, 1, new AuditVerdictContext(trial, true, 0, false), TimingProfile.Real);
         var falseFailure = fault is not null || !tracker.Failed.IsEmpty;
         var accepted = PossessionProof.FindFault(model.Leaves, drawn, Mutate(proof, model, drawn, random)) is null;
         Trials++;

@@ -18,7 +18,7 @@ internal sealed class FullNetwork(string name, bool makesRoom, bool pins) : Real
         "eight donors are full of two models with 5 copies, and a third is added; "
         + (!makesRoom ? "the rule to make room is off" : pins ? "the first model is pinned" : "they make room");
     public override int DefaultNodes => Donors + 1;
-    protected override Policy Policy => base.Policy with { MakesRoom = makesRoom };
+    protected override Policy Policy => base.Policy with { RebalancesWhenFull = makesRoom };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -15,7 +15,7 @@ internal sealed class Overcommitted : RealScenario
     public override string Name => "overcommitted";
     public override string Description => "models of 1 to 40 slices outgrow the donations; nodes make room and settle";
     public override int DefaultNodes => 12;
-    protected override Policy Policy => base.Policy with { MakesRoom = true };
+    protected override Policy Policy => base.Policy with { RebalancesWhenFull = true };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

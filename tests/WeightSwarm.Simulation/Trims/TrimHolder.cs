@@ -9,7 +9,7 @@ namespace WeightSwarm.Simulation.Trims;
 internal sealed class TrimHolder
 {
     public required int Number { get; init; }
-    public required OtherSliceHolder Public { get; init; }
+    public required PeerReplica Public { get; init; }
     public required ReplicaDeletionProcedure Rule { get; init; }
     public required SliceDeletionReason Reason { get; init; }
     public required bool Alive { get; init; }

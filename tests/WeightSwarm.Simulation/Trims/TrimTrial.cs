@@ -18,8 +18,8 @@ internal sealed class TrimTrial
 {
     private const long Never = long.MaxValue;
 
-    private static readonly ImmutableArray<OtherSliceHolder> _public =
-        [.. Enumerable.Range(0, 64).Select(n => new OtherSliceHolder(CreateNodeId(n), [], Counts: true))];
+    private static readonly ImmutableArray<PeerReplica> _public =
+        [.. Enumerable.Range(0, 64).Select(n => new PeerReplica(CreateNodeId(n), [], Counts: true))];
 
     private readonly TrimSetting _setting;
     private readonly SplitMix64 _random;
@@ -183,9 +183,9 @@ internal sealed class TrimTrial
         _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private DeletionSafetyFacts GetFacts(TrimHolder viewer)
+    private ReplicaDeletionInput GetFacts(TrimHolder viewer)
     {
-        var holders = new List<OtherSliceHolder>(_holders.Length);
+        var holders = new List<PeerReplica>(_holders.Length);
         var intents = new List<ReplicaDeletionIntent>();
         var reached = 0;
         foreach (var other in _holders)
@@ -198,7 +198,7 @@ internal sealed class TrimTrial
             if (_now < intent.AtMs + _setting.Timings.IntentTtlMs)
                 intents.Add(new ReplicaDeletionIntent(0, intent.Ticket));
         }
-        var facts = new DeletionSafetyFacts
+        var facts = new ReplicaDeletionInput
         {
             Target = _setting.Copies,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),

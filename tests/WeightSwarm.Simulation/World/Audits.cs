@@ -81,7 +81,7 @@ internal sealed class Audits(SimWorld world)
     /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
     /// holder must first fetch the data.
     /// </summary>
-    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedChallengeRequest request)
+    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedHashChallengeRequest request)
     {
         var incarnation = challenger.Incarnation;
         world.In(HashMs, () =>
@@ -92,7 +92,7 @@ internal sealed class Audits(SimWorld world)
                 if (challenger.Incarnation != incarnation) return;
                 TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
                 challenger.Handle(
-                    new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
+                    new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
             });
         });
     }

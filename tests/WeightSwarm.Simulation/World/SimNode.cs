@@ -346,7 +346,7 @@ internal sealed class SimNode
             case CoreOutput.StopFetchRequest stop: Transfers.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: _world.Releases.Challenge(this, request); break;
             case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
-            case CoreOutput.TimedChallengeRequest request: _world.Audits.ChallengeTimed(this, request); break;
+            case CoreOutput.TimedHashChallengeRequest request: _world.Audits.ChallengeTimed(this, request); break;
             case CoreOutput.FetchProgressChallengeRequest request: _world.Progress.Challenge(this, request); break;
             case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
             case CoreOutput.TrashSliceRequest release: _world.Releases.Release(this, release); break;

@@ -89,7 +89,7 @@ internal static class FileTargets
     {
         var reader = new RelatedModelsReader("org/m", [name]);
         reader.Read(name, bytes);
-        return !reader.Build(null).Needed.IsEmpty;
+        return !reader.Build(null).Required.IsEmpty;
     }
 
     private static bool ReadOllama(string folder, byte[] bytes)

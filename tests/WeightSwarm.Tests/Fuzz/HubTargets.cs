@@ -83,7 +83,7 @@ internal static class HubTargets
             read();
             return true;
         }
-        catch (Exception e) when (e is ControlException or JsonException)
+        catch (Exception e) when (e is CommandException or JsonException)
         {
             return false;
         }

@@ -92,8 +92,8 @@ internal sealed class TestTorrent
 
     private int CountPieces(byte[] content) => (content.Length + PieceLength - 1) / PieceLength;
 
-    private List<NewMetainfoFile> CreateFileList() =>
-        [.. Files.Select(file => new NewMetainfoFile(file.Key, file.Value.Length, ComputePieceLayer(file.Value)))];
+    private List<MetainfoInputFile> CreateFileList() =>
+        [.. Files.Select(file => new MetainfoInputFile(file.Key, file.Value.Length, ComputePieceLayer(file.Value)))];
 
     private byte[] ComputeV1Hashes()
     {

@@ -29,9 +29,9 @@ internal sealed class FailureDetector(
     /// <summary>An up or down observation of a monitored node, to be published with the given time to live.</summary>
     public sealed record LivenessChange(NodeId Subject, V1.Observation Body, long TtlMs);
 
-    private sealed record MonitoredNode(NodeLiveness Pulse, long SinceMs)
+    private sealed record MonitoredNode(NodeLiveness State, long SinceMs)
     {
-        public long HeardMs => Math.Max(Pulse.SeenMs, SinceMs);
+        public long HeardMs => Math.Max(State.SeenMs, SinceMs);
     }
 
     /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
@@ -72,13 +72,13 @@ internal sealed class FailureDetector(
         SyncMembership();
         if (now.MonotonicMs < _idleUntilMs) return [];
         foreach (var subject in _newSubjects)
-            if (_watched.TryAdd(subject, new MonitoredNode(liveness.GetPulse(subject), now.MonotonicMs)))
+            if (_watched.TryAdd(subject, new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)))
                 _all = null;
         _newSubjects.Clear();
         List<LivenessChange> changes = [];
         foreach (var watched in All)
         {
-            var subject = watched.Pulse.Node;
+            var subject = watched.State.Node;
             var silent = IsSilent(watched, timings, now) || IsStillSilent(subject, watched);
             if (silent && (!mayReportDown || !hasPeers || Health >= LocalNodeHealthScore.DegradedScore)) continue;
             liveness.SetSilent(subject, silent);
@@ -96,7 +96,7 @@ internal sealed class FailureDetector(
         var (reached, all) = (0, 0);
         foreach (var watched in All)
         {
-            if (members.Admission.GetProbationEndMs(watched.Pulse.Node) > now.MonotonicMs) continue;
+            if (members.Admission.GetProbationEndMs(watched.State.Node) > now.MonotonicMs) continue;
             all++;
             if (now.MonotonicMs < _idleUntilMs || !IsSilent(watched, timings, now)) reached++;
         }
@@ -140,7 +140,7 @@ internal sealed class FailureDetector(
         var renewMs = Math.Min(timings.LeaseTtlMs, MaxTtlMs) / 2;
         foreach (var watched in All)
         {
-            var last = _last.GetValueOrDefault(watched.Pulse.Node);
+            var last = _last.GetValueOrDefault(watched.State.Node);
             isIdle &= !last.Down && !IsSilent(watched, timings, now);
             if (last.Down) due = Math.Min(due, last.AtMs == long.MinValue ? now.MonotonicMs : last.AtMs + renewMs);
             // Silence that cannot be reported now is reported when the quiet period ends or a peer is heard. A subject

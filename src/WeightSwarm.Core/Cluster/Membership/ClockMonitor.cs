@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Cluster.Membership;
 internal sealed class ClockMonitor
 {
     // Each peer's wall clock minus the local monotonic clock.
-    private readonly FlatMap<NodeId, long> _peers = new(salt: 0);
+    private readonly FlatHashMap<NodeId, long> _peers = new(salt: 0);
     private long? _offsetMs;
 
     // The lower and upper median of the peers' offsets.

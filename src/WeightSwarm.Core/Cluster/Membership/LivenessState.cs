@@ -14,7 +14,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// <summary>Monitors needed to declare a node down. If fewer are online, all of those must agree.</summary>
     public const int Quorum = 3;
 
-    private readonly FlatMap<NodeId, NodeLiveness?> _pulses = new(salt);
+    private readonly FlatHashMap<NodeId, NodeLiveness?> _nodes = new(salt);
     private readonly SortedDictionary<NodeId, SortedDictionary<NodeId, NodeDownVote>> _votes = [];
     private readonly SortedSet<NodeId> _silent = [], _suspects = [];
 
@@ -30,26 +30,26 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     public IReadOnlyCollection<NodeId> Suspects => _suspects;
 
     /// <summary>Records that a node was alive at a monotonic time, as shown by a frame or a signed record.</summary>
-    public void MarkAlive(NodeId node, long atMs) => MarkAlive(GetPulse(node), atMs);
+    public void MarkAlive(NodeId node, long atMs) => MarkAlive(GetNode(node), atMs);
 
-    internal void OnFrame(NodeLiveness pulse, long atMs)
+    internal void OnFrame(NodeLiveness state, long atMs)
     {
-        pulse.SeenMs = atMs;
-        MarkAlive(pulse, atMs);
+        state.SeenMs = atMs;
+        MarkAlive(state, atMs);
     }
 
-    private void MarkAlive(NodeLiveness pulse, long atMs)
+    private void MarkAlive(NodeLiveness state, long atMs)
     {
-        if (pulse.HeardMs >= atMs) return;
-        pulse.HeardMs = atMs;
-        if (pulse.IsSuspect) UpdateSuspicion(pulse.Node);
+        if (state.HeardMs >= atMs) return;
+        state.HeardMs = atMs;
+        if (state.IsSuspect) UpdateSuspicion(state.Node);
     }
 
-    internal NodeLiveness GetPulse(NodeId node) => _pulses.GetOrAddRef(node) ??= new NodeLiveness(node);
+    internal NodeLiveness GetNode(NodeId node) => _nodes.GetOrAddRef(node) ??= new NodeLiveness(node);
 
     /// <summary>Returns the monotonic time when a node was last known to be alive; null if not since startup.</summary>
     public long? GetLastHeardMs(NodeId node) =>
-        _pulses.Find(node) is { HeardMs: > long.MinValue } pulse ? pulse.HeardMs : null;
+        _nodes.Find(node) is { HeardMs: > long.MinValue } state ? state.HeardMs : null;
 
     /// <summary>Returns when a node was last known to be alive, or this node's start time if never.</summary>
     public long GetSilentSinceMs(NodeId node) => GetLastHeardMs(node) ?? startedMs;
@@ -108,10 +108,10 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     private void UpdateSuspicion(NodeId node)
     {
         // Votes cast before the last evidence of liveness are invalid.
-        var pulse = GetPulse(node);
-        pulse.IsSuspect = _silent.Contains(node) ||
-            _votes.TryGetValue(node, out var votes) && votes.Values.Any(v => v.CastMs > pulse.HeardMs);
-        if (pulse.IsSuspect) _suspects.Add(node);
+        var state = GetNode(node);
+        state.IsSuspect = _silent.Contains(node) ||
+            _votes.TryGetValue(node, out var votes) && votes.Values.Any(v => v.CastMs > state.HeardMs);
+        if (state.IsSuspect) _suspects.Add(node);
         else _suspects.Remove(node);
         Version++;
     }

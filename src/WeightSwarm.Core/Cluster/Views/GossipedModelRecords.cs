@@ -9,9 +9,9 @@ internal sealed class GossipedModelRecords
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
     /// <summary>The active fetch claims.</summary>
-    public SortedDictionary<(int Slice, NodeId Node), SliceFetchAnnouncement> Claims { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>
-    public SortedDictionary<(int Slice, NodeId Node), AnnouncedFetchAttempt> Attempts { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), FetchClaimProgress> Attempts { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), ReplicaDeletionIntent> Intents { get; } = [];
     /// <summary>Each node's report on whether the model is still at its download origin.</summary>
     public SortedDictionary<NodeId, UpstreamCheckResult> OriginReports { get; } = [];

@@ -17,7 +17,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
     private readonly List<MemberArrival> _arrivals = [];
     // The same nodes indexed for lookup, each with the view that it has while online.
-    private readonly FlatMap<NodeId, (V1.Node Body, NetworkMemberSnapshot View)> _known = new(salt);
+    private readonly FlatHashMap<NodeId, (V1.Node Body, NetworkMemberSnapshot View)> _known = new(salt);
     private SortedSet<NodeId> _reachable = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> _views =
         ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty;
@@ -110,7 +110,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// other nodes' snapshots are reused.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchAnnouncementTracker claims)
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)
     {
         _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);

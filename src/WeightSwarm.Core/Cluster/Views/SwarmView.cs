@@ -117,7 +117,7 @@ public sealed record NetworkMemberSnapshot
 /// (ordered by slice, then node id). Both lists include this node.
 /// </summary>
 public sealed record ModelReplicationSnapshot(
-    Entry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<SliceFetchAnnouncement> Claims)
+    Entry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<FetchClaim> Claims)
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
@@ -130,7 +130,7 @@ public sealed record ModelReplicationSnapshot(
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>Whether the model is still at its download origin, according to the nodes that store it.</summary>
-    public UpstreamStatusVerdict Origin { get; init; } = UpstreamStatusVerdict.Unwatched;
+    public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
 
     /// <summary>Returns the replica target per model slice: the catalogue entry's, or the network default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
@@ -158,9 +158,9 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified model slices on an unavailable volume. Each counts like an offline node's replica.</summary>
-    public SliceSet Away { get; init; } = SliceSet.Empty;
+    public SliceSet Unavailable { get; init; } = SliceSet.Empty;
     /// <summary>When the storing node's volume became unavailable, in Unix ms by its clock; 0 if available.</summary>
-    public long AwaySinceMs { get; init; }
+    public long UnavailableSinceMs { get; init; }
 }
 
 /// <summary>A fetch claim: a node's announcement that it is downloading a slice.</summary>
@@ -171,7 +171,7 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
 /// <param name="ProgressPercent">The reported progress, 0 to 100.</param>
 /// <param name="ProgressAtMs">When the fetch last made progress (proven progress if <see cref="IsSuspect"/>), or else
 /// when it was first seen, on the local monotonic clock.</param>
-public sealed record SliceFetchAnnouncement(
+public sealed record FetchClaim(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
     /// <summary>When this fetch attempt was first seen, on the local monotonic clock.</summary>
@@ -187,6 +187,6 @@ public sealed record SliceFetchAnnouncement(
     /// Whether this claim beats another for the same slice. Compares (epoch, score, node id), lowest first, so there
     /// are no ties and all nodes agree.
     /// </summary>
-    public bool IsBetterThan(SliceFetchAnnouncement other) =>
+    public bool IsBetterThan(FetchClaim other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;
 }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
     private readonly SortedDictionary<Hash256, GossipedModelRecords> _models = [];
-    private readonly FetchAnnouncementTracker _claims = new(self);
+    private readonly FetchClaimTracker _claims = new(self);
     private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
     private Charter? _charter;
@@ -90,7 +90,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 GetForUpdate(record).Holdings.Remove(record.Author);
                 break;
             case RecordKind.Claim:
-                FetchAnnouncementTracker.End(GetForUpdate(record), record, now);
+                FetchClaimTracker.End(GetForUpdate(record), record, now);
                 break;
             case RecordKind.ReleaseIntent:
                 GetForUpdate(record).Intents.Remove((RecordBodyCodec.GetSlice(record), record.Author));
@@ -137,14 +137,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         Version++;
     }
 
-    internal AnnouncedFetchAttempt? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } parts &&
-        parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
+    internal FetchClaimProgress? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } records &&
+        records.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
     /// <summary>Requires Merkle proofs for a fetch claim's further progress.</summary>
     internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now)
     {
-        if (FindModel(claim) is { } parts && FetchAnnouncementTracker.RequireProof(parts, claim, ttlMs, now))
-            Invalidate(parts);
+        if (FindModel(claim) is { } records && FetchClaimTracker.RequireProof(records, claim, ttlMs, now))
+            Invalidate(records);
     }
 
     /// <summary>
@@ -171,7 +171,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
-        _models.TryGetValue(model, out var parts) ? parts.Entries.Values : [];
+        _models.TryGetValue(model, out var records) ? records.Entries.Values : [];
 
     /// <summary>
     /// Finds the catalogue entry that is in effect for a model. If the model is no longer listed, returns the entry
@@ -179,8 +179,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// </summary>
     internal AuthoredCatalogueEntry? FindDecidingEntry(Hash256 model)
     {
-        if (!_models.TryGetValue(model, out var parts)) return null;
-        var entries = parts.Entries;
+        if (!_models.TryGetValue(model, out var records)) return null;
+        var entries = records.Entries;
         if (EffectiveCatalogueEntry.Select(entries.Values, _founder, Curation, _charter) is { } choice)
             return entries[choice.Author];
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
@@ -200,7 +200,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private void InvalidateEntries()
     {
         _curation = null;
-        foreach (var parts in _models.Values) parts.View = null;
+        foreach (var records in _models.Values) records.View = null;
     }
 
     private void ApplyHolding(Record record, Instant now)
@@ -209,9 +209,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.Holdings.GetValueOrDefault(
             record.Author);
         if (body.Equals(known)) return;
-        var parts = GetForUpdate(record);
-        parts.Holdings[record.Author] = body;
-        foreach (var node in _claims.Settle(parts, record.Author, known, body, Timings, now))
+        var records = GetForUpdate(record);
+        records.Holdings[record.Author] = body;
+        foreach (var node in _claims.Settle(records, record.Author, known, body, Timings, now))
             OnReliabilityChanged(node);
     }
 
@@ -227,16 +227,16 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private GossipedModelRecords GetForUpdate(Record record)
     {
         var model = RecordBodyCodec.GetModel(record);
-        if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new GossipedModelRecords();
-        Invalidate(parts);
-        return parts;
+        if (!_models.TryGetValue(model, out var records)) _models[model] = records = new GossipedModelRecords();
+        Invalidate(records);
+        return records;
     }
 
     private GossipedModelRecords? FindModel(ReplicaKey copy) => _models.GetValueOrDefault(copy.Model);
 
-    private void Invalidate(GossipedModelRecords parts)
+    private void Invalidate(GossipedModelRecords records)
     {
-        parts.View = null;
+        records.View = null;
         Version++;
     }
 
@@ -262,41 +262,41 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         else GetForUpdate(record).OriginReports[record.Author] = finding;
     }
 
-    private ModelReplicationSnapshot? GetView(GossipedModelRecords parts)
+    private ModelReplicationSnapshot? GetView(GossipedModelRecords records)
     {
-        if (parts.View is not null) return UpdateWatched(parts.View, parts);
-        if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation, _charter) is not { } choice)
+        if (records.View is not null) return UpdateWatched(records.View, records);
+        if (EffectiveCatalogueEntry.Select(records.Entries.Values, _founder, Curation, _charter) is not { } choice)
             return null;
         var entry = choice.Entry;
-        var holders = parts.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
+        var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
-        var claims = parts.Claims.Values.Where(c => c.Slice < entry.Slices);
-        parts.View = new ModelReplicationSnapshot(entry, holders, [.. claims])
+        var claims = records.Claims.Values.Where(c => c.Slice < entry.Slices);
+        records.View = new ModelReplicationSnapshot(entry, holders, [.. claims])
         {
-            Intents = [.. parts.Intents.Values.Where(i => i.Slice < entry.Slices)],
+            Intents = [.. records.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
             IsFounderEntry = choice.Author == _founder,
-            Origin = CreateOriginView(entry.ModelId, parts, holders),
+            Origin = CreateOriginView(entry.ModelId, records, holders),
         };
-        return UpdateWatched(parts.View, parts);
+        return UpdateWatched(records.View, records);
     }
 
-    private UpstreamStatusVerdict CreateOriginView(
-        Hash256 model, GossipedModelRecords parts, ImmutableArray<ModelSlicesOnNode> holders)
+    private DownloadOriginVerdict CreateOriginView(
+        Hash256 model, GossipedModelRecords records, ImmutableArray<ModelSlicesOnNode> holders)
     {
-        if (parts.OriginReports.Count == 0) return UpstreamStatusVerdict.Unwatched;
-        var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
-            .Select(h => new UpstreamStatusVote(h.Node, parts.OriginReports[h.Node]));
-        return UpstreamStatusVerdict.FromReports(model, reports, Timings);
+        if (records.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
+        var reports = holders.Where(h => !h.Verified.IsEmpty && records.OriginReports.ContainsKey(h.Node))
+            .Select(h => new DownloadOriginVote(h.Node, records.OriginReports[h.Node]));
+        return DownloadOriginVerdict.FromReports(model, reports, Timings);
     }
 
-    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, GossipedModelRecords parts)
+    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, GossipedModelRecords records)
     {
         if (_watched is null && view.IsWatched) return view;
-        var watched = _watched?.Contains(parts.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))
+        var watched = _watched?.Contains(records.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))
             ?? true;
-        return watched == view.IsWatched ? view : parts.View = view with { IsWatched = watched };
+        return watched == view.IsWatched ? view : records.View = view with { IsWatched = watched };
     }
 
     private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, Entry entry) => new(
@@ -304,7 +304,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {
         Trash = SliceSet.FromBitmap(holding.Trash.Span, entry.Slices),
-        Away = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
-        AwaySinceMs = (long)holding.AwaySinceMs,
+        Unavailable = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
+        UnavailableSinceMs = (long)holding.AwaySinceMs,
     };
 }

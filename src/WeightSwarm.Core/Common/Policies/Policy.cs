@@ -19,7 +19,7 @@ public sealed record Policy(int Copies, TimingProfile Timings, FailureDomainRule
     public bool IsPrivate { get; init; }
 
     /// <summary>Whether a full node may delete well-replicated slices to store under-replicated ones.</summary>
-    public bool MakesRoom { get; init; }
+    public bool RebalancesWhenFull { get; init; }
 
     /// <summary>The default: five replicas, production timings, one replica per subnet, 1 GiB slices.</summary>
     public static Policy Default { get; } = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30);

@@ -166,7 +166,7 @@ public sealed record TimingProfile
     public required ReplicaFetchDelays U3 { get; init; }
 
     /// <summary>Returns the fetch timers for an urgency; those of U3 for <see cref="RepairUrgency.None"/>.</summary>
-    public ReplicaFetchDelays GetAcquireDelays(RepairUrgency urgency) => urgency switch
+    public ReplicaFetchDelays GetFetchDelays(RepairUrgency urgency) => urgency switch
     {
         RepairUrgency.U0 => U0,
         RepairUrgency.U1 => U1,

@@ -4,12 +4,12 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The immutable, combined result of inspecting all of a model's files. <paramref name="Facts"/> goes into the
+/// The immutable, combined result of inspecting all of a model's files. <paramref name="WeightMetadata"/> goes into the
 /// catalogue entry. Errors list malformed or incomplete files by path, and only the first
 /// <see cref="WeightShardFileInventory.MaxNamed"/> missing files are named.
 /// </summary>
 public sealed record ModelInspectionResult(
-    ModelWeightMetadata Facts, ImmutableArray<FormatError> Errors, ImmutableArray<string> MissingShards,
+    ModelWeightMetadata WeightMetadata, ImmutableArray<FormatError> Errors, ImmutableArray<string> MissingShards,
     ImmutableArray<FileSafetyWarning> Hazards, ImmutableArray<string> Notes)
 {
     private static readonly string[] _sideFiles =
@@ -22,7 +22,7 @@ public sealed record ModelInspectionResult(
     /// Combines the results of a model's files. <paramref name="excluded"/> lists the paths that were left out of the
     /// model; temporary files among them reveal unfinished downloads.
     /// </summary>
-    public static ModelInspectionResult FromFindings(
+    public static ModelInspectionResult Combine(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {
         var paths = new SortedSet<string>(files.Select(f => f.Path), StringComparer.Ordinal);
@@ -43,7 +43,7 @@ public sealed record ModelInspectionResult(
             .Concat(PartialDownloadFile.FindErrors([.. paths, .. excludedPaths]))
             .Concat(FindTruncatedFiles(files, needed))
             .DistinctBy(f => f.File).ToImmutableArray();
-        var facts = new ModelWeightMetadata
+        var metadata = new ModelWeightMetadata
         {
             Parameters = tensors.Parameters,
             Dtypes = LimitDtypes(tensors.Dtypes),
@@ -55,7 +55,7 @@ public sealed record ModelInspectionResult(
             Hazards = GetLabels(hazards),
         };
         return new ModelInspectionResult(
-            facts, errors, [.. missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
+            metadata, errors, [.. missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
             [.. CollectNotes(files, indexed, sets)]);
     }
 

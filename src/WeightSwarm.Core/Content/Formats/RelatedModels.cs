@@ -22,7 +22,7 @@ public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 /// An immutable list of the models that a model refers to, small enough for its catalogue entry: those required to run
 /// it, and the ORG/MODEL names of those it was derived from but does not require.
 /// </summary>
-public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, ImmutableArray<string> MadeFrom)
+public sealed record RelatedModels(ImmutableArray<RequiredModel> Required, ImmutableArray<string> DerivedFrom)
 {
     /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);

@@ -26,7 +26,7 @@ public sealed record WeightShardFileInventory(
         }
         var count = 0;
         foreach (var set in sets.Values) count += CollectMissing(set, missing);
-        foreach (var splitFile in SplitFileParts.FromParts(all))
+        foreach (var splitFile in SplitFileSet.FromPaths(all))
         {
             present.AddRange(splitFile.Parts);
             missing.AddRange(splitFile.Missing.Take(MaxNamed - missing.Count));

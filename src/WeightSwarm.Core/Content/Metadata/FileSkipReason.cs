@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Metadata;
 public enum FileSkipReason
 {
     /// <summary>Junk created by an operating system, editor or downloader.</summary>
-    Litter,
+    Junk,
     /// <summary>The file looks like a key, a password or an access token.</summary>
     Secret,
     /// <summary>The user excluded the file.</summary>

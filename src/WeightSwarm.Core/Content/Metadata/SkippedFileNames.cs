@@ -32,7 +32,7 @@ internal static class SkippedFileNames
 
     /// <summary>Returns why a file or folder with this name is skipped, or null if it may belong to a model.</summary>
     public static FileSkipReason? GetSkipReason(string name) =>
-        IsSecret(name) ? FileSkipReason.Secret : IsJunk(name) ? FileSkipReason.Litter : null;
+        IsSecret(name) ? FileSkipReason.Secret : IsJunk(name) ? FileSkipReason.Junk : null;
 
     private static bool IsSecret(string name) =>
         _secrets.Contains(name) || HasPrefix(name, ".env") || EndsWithAny(name, _secretSuffixes) || IsSshKey(name);

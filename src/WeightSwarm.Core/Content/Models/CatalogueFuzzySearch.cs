@@ -93,6 +93,6 @@ internal static class CatalogueFuzzySearch
     internal static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Lists the names of the models that a model is derived from or requires.</summary>
-    internal static IEnumerable<string> ListRelatives(Entry entry) => entry.Facts?.Related is { } related
-        ? related.MadeFrom.Concat(related.Needed.Select(needed => needed.Model)) : [];
+    internal static IEnumerable<string> ListRelatives(Entry entry) => entry.WeightMetadata?.Related is { } related
+        ? related.DerivedFrom.Concat(related.Required.Select(needed => needed.Model)) : [];
 }

@@ -16,7 +16,7 @@ public sealed record Entry
     /// For a model that came from a Git commit, whether it has all of the commit's files, as declared when it was
     /// added.
     /// </summary>
-    public GitCommitFileCoverage Extent { get; init; }
+    public CommitCompleteness Completeness { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
@@ -62,7 +62,7 @@ public sealed record Entry
     /// <summary>The size of each slice without padding, in units of 16 KiB (one Merkle leaf), rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
-    public ModelWeightMetadata? Facts { get; init; }
+    public ModelWeightMetadata? WeightMetadata { get; init; }
 
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;

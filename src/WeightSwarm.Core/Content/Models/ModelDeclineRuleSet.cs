@@ -26,7 +26,7 @@ public sealed class ModelDeclineRuleSet
     public bool IsEmpty => Rules.IsEmpty;
 
     /// <summary>Returns the first rule that declines a model, or null. Every node gets the same result.</summary>
-    public ModelDeclineRule? FindMatchingRule(DeclineRuleInput model)
+    public ModelDeclineRule? FindMatchingRule(ModelMatchProperties model)
     {
         for (var i = 0; i < Rules.Length; i++)
             if (Applies(i, model))
@@ -34,11 +34,11 @@ public sealed class ModelDeclineRuleSet
         return null;
     }
 
-    /// <inheritdoc cref="FindMatchingRule(DeclineRuleInput)"/>
+    /// <inheritdoc cref="FindMatchingRule(ModelMatchProperties)"/>
     public ModelDeclineRule? FindMatchingRule(Entry model) =>
-        IsEmpty ? null : FindMatchingRule(new DeclineRuleInput(model));
+        IsEmpty ? null : FindMatchingRule(new ModelMatchProperties(model));
 
-    private bool Applies(int at, DeclineRuleInput model)
+    private bool Applies(int at, ModelMatchProperties model)
     {
         var rule = Rules[at];
         return !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
@@ -49,13 +49,13 @@ public sealed class ModelDeclineRuleSet
 }
 
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
-public sealed class DeclineRuleInput
+public sealed class ModelMatchProperties
 {
     /// <summary>Reads the properties from a catalogue entry.</summary>
-    public DeclineRuleInput(Entry model)
+    public ModelMatchProperties(Entry model)
     {
         (Bytes, Name) = (model.Bytes, AsciiCase.ToLower(model.Model));
-        Hazards = model.Facts?.Hazards ?? [];
+        Hazards = model.WeightMetadata?.Hazards ?? [];
         Licence = LicenceExpression.Parse(model.Licence);
     }
 

@@ -65,8 +65,8 @@ public static class ModelReferenceResolver
 
     /// <summary>Removes entries with only some files of a Git commit, if another entry has the whole commit.</summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
-        entry.Extent != GitCommitFileCoverage.Commit
-        && found.Any(complete => complete.Extent == GitCommitFileCoverage.Commit && complete.Model == entry.Model
+        entry.Completeness != CommitCompleteness.Commit
+        && found.Any(complete => complete.Completeness == CommitCompleteness.Commit && complete.Model == entry.Model
             && entry.Revision.StartsWith(complete.Revision, StringComparison.Ordinal)));
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed class AuthorRateLimiter
 {
     private const int MaxBuckets = 1 << 16;
 
-    private readonly FlatMap<(NodeId Author, RecordKind Kind), TokenBucket> _spent = new(salt: 0);
+    private readonly FlatHashMap<(NodeId Author, RecordKind Kind), TokenBucket> _spent = new(salt: 0);
     private TokenBucket _unknownAuthors;
 
     /// <summary>
@@ -46,5 +46,5 @@ internal sealed class AuthorRateLimiter
 
     private static TokenBucketRate GetRate(RecordKind kind, GossipRateLimits limits) =>
         kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
-            or RecordKind.AuditReport ? limits.WideKind : limits.NarrowKind;
+            or RecordKind.AuditReport ? limits.HighVolumeKind : limits.LowVolumeKind;
 }

@@ -46,9 +46,9 @@ internal sealed record GossipRateLimits
     /// </summary>
     public required TokenBucketRate Promises { get; init; }
     /// <summary>Rate limit per author for record kinds that it publishes once per model, slice or node.</summary>
-    public required TokenBucketRate WideKind { get; init; }
+    public required TokenBucketRate HighVolumeKind { get; init; }
     /// <summary>Rate limit per author for the remaining record kinds, such as its node record.</summary>
-    public required TokenBucketRate NarrowKind { get; init; }
+    public required TokenBucketRate LowVolumeKind { get; init; }
     /// <summary>
     /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each
     /// record costs a signature check.
@@ -70,8 +70,8 @@ internal sealed record GossipRateLimits
             Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
             Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
             Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),
-            WideKind = new TokenBucketRate(4096, PerMs(16, timings.HoldingGapMs)),
-            NarrowKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
+            HighVolumeKind = new TokenBucketRate(4096, PerMs(16, timings.HoldingGapMs)),
+            LowVolumeKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
             UnknownAuthors = new TokenBucketRate(1 << 18, 500 * One),
         };
     }

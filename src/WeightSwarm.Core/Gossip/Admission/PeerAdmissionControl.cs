@@ -74,7 +74,7 @@ internal sealed class PeerAdmissionControl(
     public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
 
     /// <summary>Selects a stream to close so that a new one can be accepted; null if none may be closed.</summary>
-    public Session? SelectForEviction()
+    public GossipSession? SelectForEviction()
     {
         var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))
             .Select(s => new StreamEvictionCandidate(
@@ -86,7 +86,7 @@ internal sealed class PeerAdmissionControl(
     /// Checks a frame's size, charges it to the sender's rate limit and returns whether it may be processed.
     /// <paramref name="violation"/> is the violation, if any; frames dropped from an ignored peer have none.
     /// </summary>
-    public bool TryAdmit(Session session, V1.Frame frame, Instant now, out ProtocolViolationReport? violation)
+    public bool TryAdmit(GossipSession session, V1.Frame frame, Instant now, out ProtocolViolationReport? violation)
     {
         var (bytes, max) = (frame.CalculateSize(), SessionRateLimiter.GetMaxBytes(frame.KindCase));
         violation = bytes > max
@@ -107,7 +107,7 @@ internal sealed class PeerAdmissionControl(
     /// Raises the score of the peer that first delivered a record, and counts the record against its author's rate
     /// limit.
     /// </summary>
-    public void Credit(Session session, Record record, Instant now)
+    public void Credit(GossipSession session, Record record, Instant now)
     {
         _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
         _scores.RecordDelivery(session.Peer, now.MonotonicMs);
@@ -133,7 +133,7 @@ internal sealed class PeerAdmissionControl(
     /// Counts a record that a peer announced but did not deliver, and returns a violation if there are too many. Some
     /// are tolerated, because a record may have been replaced in the meantime.
     /// </summary>
-    public ProtocolViolationReport? CheckBrokenPromise(Session session, Instant now) =>
+    public ProtocolViolationReport? CheckBrokenPromise(GossipSession session, Instant now) =>
         session.Budget.TryChargeBrokenPromise(GetLimits(), now.MonotonicMs) ? null
         : new ProtocolViolationReport(ProtocolViolation.BrokenPromise, "announces records that it does not have");
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// </summary>
 internal sealed class CatalogueShardReconciler(
     GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
-    ReconciliationExchange comparisons)
+    ReconciliationExchange exchange)
 {
     private const int MaxConcurrent = 4;
     private const uint FirstBucketScope = 2;
@@ -44,7 +44,7 @@ internal sealed class CatalogueShardReconciler(
     }
 
     /// <summary>Handles a message for any scope but <see cref="AntiEntropy.MainScope"/>, such as one shard.</summary>
-    public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
+    public ProtocolViolationReport? OnReconcile(GossipSession session, V1.Reconcile message, Instant now)
     {
         session.UsedMs = now.MonotonicMs;
         if (message.Scope > ReconcileLimits.MaxScope)
@@ -58,26 +58,26 @@ internal sealed class CatalogueShardReconciler(
             var known = session.ReconcileState;
             if (message.Scope == AntiEntropy.AllScope && !known.RepeatScheduled &&
                 PeriodicSchedule.IsDue(known.LastMs, Timings.ReconcileMs / 10, now)) known.RepeatSoon(Timings, now);
-            comparisons.End(session, message);
+            exchange.End(session, message);
             return null;
         }
-        var step = comparisons.CreateReconciler(index).Handle(message);
-        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
+        var step = exchange.CreateReconciler(index).Handle(message);
+        if (exchange.Execute(session, message, step, now) is { } violation) return violation;
         if (message.Scope >= FirstBucketScope && IsEqual(step)) MarkReconciled(session, GetBucket(message), now);
         return null;
     }
 
-    private ProtocolViolationReport? OnAnswer(Session session, V1.Reconcile message, Instant now)
+    private ProtocolViolationReport? OnAnswer(GossipSession session, V1.Reconcile message, Instant now)
     {
         var known = session.ReconcileState.ByBucket?.GetValueOrDefault(GetBucket(message));
         if (known is not { Reconciler: { } reconciler }) return null;
         var step = reconciler.Handle(message);
-        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
+        if (exchange.Execute(session, message, step, now) is { } violation) return violation;
         if (step.Outcome == ReconcileOutcome.Done) MarkReconciled(session, GetBucket(message), now);
         return null;
     }
 
-    private void ReconcileBuckets(Session session, Instant now)
+    private void ReconcileBuckets(GossipSession session, Instant now)
     {
         var started = 0;
         foreach (var bucket in buckets!.Own.Own)
@@ -86,13 +86,13 @@ internal sealed class CatalogueShardReconciler(
             var state = session.ReconcileState.GetBucket(bucket);
             if (!PeriodicSchedule.IsDue(state.LastMs, Timings.ReconcileMs, now) || started++ >= MaxConcurrent) continue;
             state.LastMs = now.MonotonicMs;
-            state.Reconciler ??= comparisons.CreateReconciler(
+            state.Reconciler ??= exchange.CreateReconciler(
                 records.Indexes.GetBucket(bucket, buckets.Own.Rules.Bits));
-            comparisons.Start(session, state.Reconciler, (uint)bucket + FirstBucketScope);
+            exchange.Start(session, state.Reconciler, (uint)bucket + FirstBucketScope);
         }
     }
 
-    private void MarkReconciled(Session session, int bucket, Instant now)
+    private void MarkReconciled(GossipSession session, int bucket, Instant now)
     {
         if (!records.IsSharded || !buckets!.Own.Has(bucket)) return;
         session.ReconcileState.GetBucket(bucket).LastMs = now.MonotonicMs;
@@ -104,7 +104,7 @@ internal sealed class CatalogueShardReconciler(
 
     private static int GetBucket(V1.Reconcile message) => (int)(message.Scope - FirstBucketScope);
 
-    private RecordReconciliationIndex? FindIndex(Session session, uint scope, Instant now)
+    private RecordReconciliationIndex? FindIndex(GossipSession session, uint scope, Instant now)
     {
         if (scope == AntiEntropy.AllScope || buckets is null) return null;
         if (scope >= FirstBucketScope && !buckets.Own.Has((int)(scope - FirstBucketScope))) return null;

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>Tracks which catalogue shards each node subscribes to, as listed in its node record.</summary>
-internal sealed class CatalogueShardSubscriberTracker(OwnCatalogueShardSubscriptions own, SwarmViewBuilder views)
+internal sealed class CatalogueShardSubscriberTracker(LocalShardSubscriptions own, SwarmViewBuilder views)
 {
-    public OwnCatalogueShardSubscriptions Own => own;
+    public LocalShardSubscriptions Own => own;
 
     /// <summary>Whether records must be filtered by shard, because some node follows only some shards.</summary>
     public bool IsNeeded => own.IsSharded || views.Members.ShardedCount > 0;

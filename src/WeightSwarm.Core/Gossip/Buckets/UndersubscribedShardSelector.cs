@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 internal static class UndersubscribedShardSelector
 {
     /// <summary>Returns the undersubscribed shards that this node should join or stay in.</summary>
-    public static IReadOnlyList<int> SelectBuckets(SwarmView view, OwnCatalogueShardSubscriptions own, Instant now)
+    public static IReadOnlyList<int> SelectBuckets(SwarmView view, LocalShardSubscriptions own, Instant now)
     {
         if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];
         var others = view.Nodes.Values

@@ -47,7 +47,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     public AddressFamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
 
     /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
-    public void OnAddressObserved(Session session, IPAddress address)
+    public void OnAddressObserved(GossipSession session, IPAddress address)
     {
         if (!IpAddressPrefix.IsPublic(address))
         {
@@ -71,7 +71,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     /// Handles a completed handshake. If the peer opened the connection, records that this node is reachable, and
     /// requests a connection back to test whether the peer is too.
     /// </summary>
-    public void OnHandshakeCompleted(Session session, V1.Hello hello)
+    public void OnHandshakeCompleted(GossipSession session, V1.Hello hello)
     {
         // There is no NAT on loopback.
         var remote = session.Remote.Address;
@@ -88,7 +88,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
         outbox.Send(input.Session, new V1.Frame { Reached = new V1.Reached { Dialled = input.Succeeded } });
     }
 
-    public void OnReached(Session session, V1.Reached reached)
+    public void OnReached(GossipSession session, V1.Reached reached)
     {
         var isOld = !IsIPv6(session.Remote.Address) && session.OpenedMs < _portSinceMs;
         if (!session.Outbound || isOld || IsOnLan(session.Remote.Address)) return;

@@ -146,7 +146,7 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) SetPeer(address, peer);
     }
 
-    public void OnHandshakeCompleted(Session session, Instant now)
+    public void OnHandshakeCompleted(GossipSession session, Instant now)
     {
         if (Find(session.Remote) is not { } address) return;
         SetDialling(address, false);
@@ -156,7 +156,7 @@ internal sealed class PeerAddressDirectory(
     }
 
     /// <summary>Records a closed connection. If it was short-lived, the next dial is delayed.</summary>
-    public void OnClosed(Session session)
+    public void OnClosed(GossipSession session)
     {
         if (Find(session.Remote) is not { } address) return;
         SetDialling(address, false);

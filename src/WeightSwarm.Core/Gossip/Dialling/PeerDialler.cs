@@ -59,7 +59,7 @@ internal sealed class PeerDialler(
         if (!HasFreeSlot) return long.MaxValue;
         var due = long.MaxValue;
         var wantsAny = overlay.WantsAnyNeighbours;
-        if (wantsAny || overlay.LacksOwnChoice)
+        if (wantsAny || overlay.NeedsTrustedOutbound)
             foreach (var address in addresses.All)
                 if (wantsAny || GetTrust(address) != PeerTrustLevel.None)
                     due = Math.Min(due, GetDueMs(address, now));
@@ -92,7 +92,7 @@ internal sealed class PeerDialler(
         if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
         if (overlay.WantsAnyNeighbours && ChooseNewlyLearnt(now) is { } other) return other;
         var networks = GetLinkedRanges();
-        if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
+        if (overlay.NeedsTrustedOutbound && ChooseTrusted(networks, now) is { } trusted) return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
         return addresses.Draw(a => IsEligible(a, now) && !SharesRange(a, networks))
             ?? addresses.Draw(a => IsEligible(a, now))

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <see cref="Buckets.CatalogueShardReconciler"/>.
 /// </summary>
 internal sealed class AntiEntropy(
-    GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
+    GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange exchange)
 {
     /// <summary>Scope ids, which name the set to reconcile: all records, or those in no catalogue shard.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
@@ -48,7 +48,7 @@ internal sealed class AntiEntropy(
     /// Reconciles with a peer, unless this node is catching up from another and would receive the same records twice.
     /// It then retries soon. The wait is limited, so one peer cannot block reconciliation with the others.
     /// </summary>
-    public void ReconcileInTurn(Session session, Instant now)
+    public void ReconcileInTurn(GossipSession session, Instant now)
     {
         session.ReconcileState.Wait(now);
         if (MustWait(session, now)) session.ReconcileState.RepeatSoon(Timings, now);
@@ -67,34 +67,34 @@ internal sealed class AntiEntropy(
     /// Notes that a peer is sending older records that this node missed, so that reconciliation with other peers waits
     /// for it to finish.
     /// </summary>
-    public void OnOldRecord(Session session, Instant now) =>
+    public void OnOldRecord(GossipSession session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
     /// <summary>Handles a peer's reconciliation message for <see cref="MainScope"/>.</summary>
-    public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
+    public ProtocolViolationReport? OnReconcile(GossipSession session, V1.Reconcile message, Instant now)
     {
-        var comparison = session.ReconcileState;
+        var state = session.ReconcileState;
         if (!message.Answer && MustWait(session, now))
         {
             // This node starts its own session once it has caught up.
-            comparison.Wait(now);
-            comparison.RepeatSoon(Timings, now);
-            comparisons.End(session, message);
+            state.Wait(now);
+            state.RepeatSoon(Timings, now);
+            exchange.End(session, message);
             return null;
         }
-        comparison.LastMs = session.UsedMs = now.MonotonicMs;
-        comparison.RepeatScheduled = false;
+        state.LastMs = session.UsedMs = now.MonotonicMs;
+        state.RepeatScheduled = false;
         var step = GetReconciler(session, now).Handle(message);
-        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
-        if (step.Outcome == ReconcileOutcome.OutOfRounds) comparison.RepeatSoon(Timings, now);
-        if (step.IsLast) comparison.FirstCompletedMs ??= now.MonotonicMs;
+        if (exchange.Execute(session, message, step, now) is { } violation) return violation;
+        if (step.Outcome == ReconcileOutcome.OutOfRounds) state.RepeatSoon(Timings, now);
+        if (step.IsLast) state.FirstCompletedMs ??= now.MonotonicMs;
         // The peer had nothing new, so the others need not wait.
         if (message.Answer && step is { Reply: null, ToWant.Count: 0 } && session.Id == _catchUpPeer && !_isCatchingUp)
             _catchUpMs = long.MinValue;
         return null;
     }
 
-    private bool MustWait(Session session, Instant now)
+    private bool MustWait(GossipSession session, Instant now)
     {
         if (session.Id == _catchUpPeer || _catchUpMs == long.MinValue) return false;
         if (now.MonotonicMs - _catchUpMs >= 2 * Timings.GraftMs) return false;
@@ -102,21 +102,21 @@ internal sealed class AntiEntropy(
         return sinceMs == long.MaxValue || now.MonotonicMs - sinceMs < Timings.ReconcileMs / 10;
     }
 
-    private void Reconcile(Session session, Instant now)
+    private void Reconcile(GossipSession session, Instant now)
     {
-        var comparison = session.ReconcileState;
+        var state = session.ReconcileState;
         // Other peers wait until it is clear how much a new peer has to send.
-        if (comparison.Reconciler is null)
+        if (state.Reconciler is null)
             (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, false);
-        comparison.Start(now);
-        comparisons.Start(session, GetReconciler(session, now), MainScope);
+        state.Start(now);
+        exchange.Start(session, GetReconciler(session, now), MainScope);
     }
 
-    private RecordSetReconciler GetReconciler(Session session, Instant now)
+    private RecordSetReconciler GetReconciler(GossipSession session, Instant now)
     {
         // Fetched every time, because that also drops the records that have lapsed since.
         var leased = records.IsSharded ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;
         var index = session.KeepsCatalogue ? records.Index : leased.Get(records.GetLeaseCutoffMs(now));
-        return session.ReconcileState.Reconciler ??= comparisons.CreateReconciler(index);
+        return session.ReconcileState.Reconciler ??= exchange.CreateReconciler(index);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ReconciliationExchange(
 
     public RecordSetReconciler CreateReconciler(RecordReconciliationIndex index) => new(index, trustsPeers);
 
-    public void Start(Session session, RecordSetReconciler reconciler, uint scope)
+    public void Start(GossipSession session, RecordSetReconciler reconciler, uint scope)
     {
         var number = ++_lastSession;
         Span<byte> salt = stackalloc byte[RangeFingerprintKey.SaltSize];
@@ -32,7 +32,8 @@ internal sealed class ReconciliationExchange(
     }
 
     /// <summary>Runs one reconciliation step: pushes records, requests missing ones and sends the reply.</summary>
-    public ProtocolViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
+    public ProtocolViolationReport? Execute(
+        GossipSession session, V1.Reconcile message, ReconcileStep step, Instant now)
     {
         if (step.Outcome == ReconcileOutcome.Malformed)
             return new ProtocolViolationReport(
@@ -48,7 +49,7 @@ internal sealed class ReconciliationExchange(
     }
 
     /// <summary>Ends a set reconciliation with a peer by sending a reply with no ranges to compare.</summary>
-    public void End(Session session, V1.Reconcile message) => outbox.Send(session.Id, new V1.Frame
+    public void End(GossipSession session, V1.Reconcile message) => outbox.Send(session.Id, new V1.Frame
     {
         Reconcile = new V1.Reconcile { Session = message.Session, Answer = true, Scope = message.Scope },
     });

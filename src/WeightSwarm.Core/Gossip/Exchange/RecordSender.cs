@@ -15,7 +15,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
 {
     private const int MaxWanted = 1024;
 
-    public void Push(Session session, IEnumerable<Record> toPush, Instant now)
+    public void Push(GossipSession session, IEnumerable<Record> toPush, Instant now)
     {
         // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
         if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Timings.ReconcileMs / 2)
@@ -28,10 +28,10 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
     }
 
     /// <summary>Forgets which lease renewals a peer was sent, so that the next exchange sends them again.</summary>
-    public static void ResetSentRenewals(Session session) => session.Renewals = null;
+    public static void ResetSentRenewals(GossipSession session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
-    public void Want(Session session, IReadOnlyList<Hash256> wanted)
+    public void Want(GossipSession session, IReadOnlyList<Hash256> wanted)
     {
         foreach (var ids in wanted.Where(id => records.Find(id) is null).Chunk(MaxWanted))
         {
@@ -41,7 +41,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         }
     }
 
-    public ProtocolViolationReport? OnWant(Session session, V1.Want want, Instant now)
+    public ProtocolViolationReport? OnWant(GossipSession session, V1.Want want, Instant now)
     {
         if (ProtocolViolationReport.CheckLength(
             "list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
@@ -50,7 +50,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         return null;
     }
 
-    private void PushRenewals(Session session, IEnumerable<Record> renewals, Instant now)
+    private void PushRenewals(GossipSession session, IEnumerable<Record> renewals, Instant now)
     {
         foreach (var renewal in renewals)
         {
@@ -62,7 +62,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
     /// <summary>
     /// Whether a renewal can be skipped because it was just sent ahead of its records. True only once.
     /// </summary>
-    private static bool WasSentAhead(Session session, Record renewal)
+    private static bool WasSentAhead(GossipSession session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;
         var wasSent = sent.SentAhead.GetValueOrDefault(renewal.Id.Prefix);

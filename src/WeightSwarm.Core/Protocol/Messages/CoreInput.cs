@@ -119,7 +119,7 @@ public abstract record CoreInput
     /// <summary>
     /// This node checked whether a model is still at its download origin, and must gossip the result.
     /// </summary>
-    public sealed record UpstreamChecked(Hash256 Model, UpstreamCheckResult Finding) : CoreInput;
+    public sealed record DownloadOriginChecked(Hash256 Model, UpstreamCheckResult Finding) : CoreInput;
 
     /// <summary>
     /// An HTTP client needs a slice that is not stored here. The node fetches it into the reader cache without
@@ -223,7 +223,7 @@ public abstract record CoreInput
         : CoreInput;
 
     /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
-    public sealed record TimedChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
+    public sealed record TimedHashChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>A challenge ended in which another node had to prove the progress in its fetch claim.</summary>
     public sealed record FetchProgressChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)

@@ -69,7 +69,8 @@ public abstract record CoreOutput
     /// Ask a node to hash 1 to <see cref="TimedHashRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
     /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
-    public sealed record TimedChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
+    public sealed record TimedHashChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs)
+        : CoreOutput;
 
     /// <summary>
     /// Challenge a node that is fetching a model slice to prove that it has one Merkle leaf. The nonce selects the leaf

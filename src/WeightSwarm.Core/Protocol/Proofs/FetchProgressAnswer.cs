@@ -47,8 +47,8 @@ public static class FetchProgressAnswer
         ISigner signer, NetworkId network, FetchProgressChallenge challenge, V1.AnswerState state,
         MerkleLeafProof? proof)
     {
-        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
-        if (proof is not null) answer.Proofs.Add(ChallengeAnswerSigning.ToMessage(proof));
+        var answer = ChallengeAnswerCodec.CreateUnsigned(signer, challenge.Head, state);
+        if (proof is not null) answer.Proofs.Add(ChallengeAnswerCodec.ToMessage(proof));
         answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
         return answer;
     }
@@ -59,7 +59,7 @@ public static class FetchProgressAnswer
         FetchProgressChallenge challenge, SliceMerkleLeafMap layout)
     {
         var signed = GetSignedBytes(answer, network, challenge);
-        if (ChallengeAnswerSigning.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
+        if (ChallengeAnswerCodec.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         return answer.State switch
         {
@@ -76,7 +76,7 @@ public static class FetchProgressAnswer
         if (challenge.SelectLeaf(layout) is not { } leaf)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the challenge covers no file data");
         var fault = PossessionProof.FindFault(
-            layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
+            layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerCodec.FromMessage)]);
         return fault is null
             ? new ChallengeVerdict(StorageChallengeOutcome.Proven, 0, "")
             : new ChallengeVerdict(StorageChallengeOutcome.Failed, 0, fault);
@@ -87,7 +87,7 @@ public static class FetchProgressAnswer
         var parts = challenge.Parts.ToArray();
         var length = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(length, (uint)parts.Length);
-        return ChallengeAnswerSigning.GetSignedBytes(Domain, network, challenge.Head, answer.State,
-            [.. length, .. parts, .. ChallengeAnswerSigning.HashBlocks(answer.Proofs)]);
+        return ChallengeAnswerCodec.GetSignedBytes(Domain, network, challenge.Head, answer.State,
+            [.. length, .. parts, .. ChallengeAnswerCodec.HashBlocks(answer.Proofs)]);
     }
 }

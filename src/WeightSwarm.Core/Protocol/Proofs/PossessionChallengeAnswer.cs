@@ -46,9 +46,9 @@ public static class PossessionChallengeAnswer
         ISigner signer, NetworkId network, PossessionChallenge challenge, V1.AnswerState state,
         IReadOnlyList<MerkleLeafProof> proofs, long ticketMs)
     {
-        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
+        var answer = ChallengeAnswerCodec.CreateUnsigned(signer, challenge.Head, state);
         answer.TicketMs = (ulong)ticketMs;
-        answer.Proofs.AddRange(proofs.Select(ChallengeAnswerSigning.ToMessage));
+        answer.Proofs.AddRange(proofs.Select(ChallengeAnswerCodec.ToMessage));
         answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
         return answer;
     }
@@ -59,7 +59,7 @@ public static class PossessionChallengeAnswer
         SliceMerkleLeafMap layout)
     {
         var signed = GetSignedBytes(answer, network, challenge);
-        if (ChallengeAnswerSigning.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
+        if (ChallengeAnswerCodec.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         var ticket = (long)Math.Min(answer.TicketMs, 1UL << 53);
         switch (answer.State)
@@ -71,7 +71,7 @@ public static class PossessionChallengeAnswer
                 var drawn = ChallengeLeafSelector.Select(
                     layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
                 var fault = PossessionProof.FindFault(
-                    layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
+                    layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerCodec.FromMessage)]);
                 return fault is null
                     ? new ChallengeVerdict(StorageChallengeOutcome.Proven, ticket, "")
                     : new ChallengeVerdict(StorageChallengeOutcome.Failed, ticket, fault);
@@ -84,8 +84,8 @@ public static class PossessionChallengeAnswer
     {
         var ticket = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(ticket, answer.TicketMs);
-        return ChallengeAnswerSigning.GetSignedBytes(
+        return ChallengeAnswerCodec.GetSignedBytes(
             Domain, network, challenge.Head, answer.State,
-            [.. ticket, .. ChallengeAnswerSigning.HashBlocks(answer.Proofs)]);
+            [.. ticket, .. ChallengeAnswerCodec.HashBlocks(answer.Proofs)]);
     }
 }

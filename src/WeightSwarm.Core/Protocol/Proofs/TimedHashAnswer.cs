@@ -67,7 +67,7 @@ public static class TimedHashAnswer
     public static V1.Answer Create(
         ISigner signer, NetworkId network, TimedHashChallenge challenge, V1.AnswerState state, Hash256? hash)
     {
-        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
+        var answer = ChallengeAnswerCodec.CreateUnsigned(signer, challenge.Head, state);
         answer.Hash = hash is { } value ? ByteString.CopyFrom(value.ToArray()) : ByteString.Empty;
         answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
         return answer;
@@ -83,7 +83,7 @@ public static class TimedHashAnswer
         Hash256 expected, bool isLate)
     {
         var signed = GetSignedBytes(answer, network, challenge);
-        if (ChallengeAnswerSigning.FindFault(answer, holder, challenge.Head, verifier, signed) is not null)
+        if (ChallengeAnswerCodec.FindFault(answer, holder, challenge.Head, verifier, signed) is not null)
             return TimedHashOutcome.Unknown;
         return answer.State switch
         {
@@ -96,5 +96,5 @@ public static class TimedHashAnswer
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, TimedHashChallenge challenge) =>
-        ChallengeAnswerSigning.GetSignedBytes(Domain, network, challenge.Head, answer.State, answer.Hash.Span);
+        ChallengeAnswerCodec.GetSignedBytes(Domain, network, challenge.Head, answer.State, answer.Hash.Span);
 }

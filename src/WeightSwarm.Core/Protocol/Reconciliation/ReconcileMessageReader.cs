@@ -5,8 +5,8 @@ using Body = WeightSwarm.V1.Range.BodyOneofCase;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>A range from a peer's message, with ordered bounds and a fingerprint or id list of valid length.</summary>
-internal readonly record struct ReceivedReconcileRange(
-    int Position, ReconcileRangeBound Lower, ReconcileRangeBound Upper, V1.Range Wire);
+internal readonly record struct ReceivedKeyRange(
+    int Position, KeyRangeBound Lower, KeyRangeBound Upper, V1.Range Wire);
 
 /// <summary>Validates a whole set reconciliation message before any of it is processed.</summary>
 internal static class ReconcileMessageReader
@@ -15,21 +15,21 @@ internal static class ReconcileMessageReader
     /// Returns the ranges to compare, without those that the sender marked to skip. Returns null and a reason if the
     /// message is malformed.
     /// </summary>
-    public static List<ReceivedReconcileRange>? Read(Reconcile message, out string reason)
+    public static List<ReceivedKeyRange>? Read(Reconcile message, out string reason)
     {
         reason = ValidateHeader(message) ?? "";
         if (reason.Length > 0) return null;
-        var ranges = new List<ReceivedReconcileRange>(message.Ranges.Count);
-        ReconcileRangeBound lower = ReconcileRangeBound.Start;
+        var ranges = new List<ReceivedKeyRange>(message.Ranges.Count);
+        KeyRangeBound lower = KeyRangeBound.Start;
         foreach (V1.Range range in message.Ranges)
         {
-            string? fault = ValidateUpperBound(range, lower, out ReconcileRangeBound upper) ?? ValidateBody(range);
+            string? fault = ValidateUpperBound(range, lower, out KeyRangeBound upper) ?? ValidateBody(range);
             if (fault is not null)
             {
                 reason = $"range {ranges.Count}: {fault}";
                 return null;
             }
-            ranges.Add(new ReceivedReconcileRange(ranges.Count, lower, upper, range));
+            ranges.Add(new ReceivedKeyRange(ranges.Count, lower, upper, range));
             lower = upper;
         }
         ranges.RemoveAll(range => range.Wire.BodyCase == Body.Skip);
@@ -74,9 +74,9 @@ internal static class ReconcileMessageReader
         return null;
     }
 
-    private static string? ValidateUpperBound(V1.Range range, ReconcileRangeBound lower, out ReconcileRangeBound upper)
+    private static string? ValidateUpperBound(V1.Range range, KeyRangeBound lower, out KeyRangeBound upper)
     {
-        upper = ReconcileRangeBound.End;
+        upper = KeyRangeBound.End;
         if (lower.IsEnd) return "follows the unbounded range";
         if (range.UntilId.Length > Hash256.Size)
             return $"an until_id of {range.UntilId.Length} bytes, at most {Hash256.Size} are allowed";
@@ -86,7 +86,7 @@ internal static class ReconcileMessageReader
         Span<byte> id = stackalloc byte[Hash256.Size];
         id.Clear();
         range.UntilId.Span.CopyTo(id);
-        upper = ReconcileRangeBound.Before(new RecordIndexItem((uint)day, new Hash256(id)));
+        upper = KeyRangeBound.Before(new RecordIndexItem((uint)day, new Hash256(id)));
         return upper.CompareTo(lower) > 0 ? null : "does not end after its start";
     }
 }

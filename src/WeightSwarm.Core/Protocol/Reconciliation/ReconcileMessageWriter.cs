@@ -18,7 +18,7 @@ internal sealed class ReconcileMessageWriter
 
     private const int HeaderBytes = 64;
     private readonly List<V1.Range> _ranges = [];
-    private ReconcileRangeBound _at = ReconcileRangeBound.Start;
+    private KeyRangeBound _at = KeyRangeBound.Start;
     private int _bytes = HeaderBytes;
 
     public bool IsEmpty => _ranges.Count == 0;
@@ -28,22 +28,22 @@ internal sealed class ReconcileMessageWriter
         _ranges.Count + ranges <= ReconcileLimits.MaxRanges
         && _bytes + (ranges * RangeBytes) + idBytes <= ReconcileLimits.MaxMessageBytes;
 
-    public void WriteFingerprint(ReconcileRangeBound lower, ReconcileRangeBound upper, RangeFingerprint fingerprint) =>
+    public void WriteFingerprint(KeyRangeBound lower, KeyRangeBound upper, RangeFingerprint fingerprint) =>
         Write(lower, upper, new V1.Range { Fingerprint = UnsafeByteOperations.UnsafeWrap(fingerprint.ToArray()) });
 
     /// <summary>Writes a range as a list of its record ids, 32 bytes each, in ascending order.</summary>
-    public void WriteIds(ReconcileRangeBound lower, ReconcileRangeBound upper, byte[] ids) =>
+    public void WriteIds(KeyRangeBound lower, KeyRangeBound upper, byte[] ids) =>
         Write(lower, upper, new V1.Range { Ids = UnsafeByteOperations.UnsafeWrap(ids) });
 
     public void MoveTo(Reconcile message) => message.Ranges.AddRange(_ranges);
 
-    private void Write(ReconcileRangeBound lower, ReconcileRangeBound upper, V1.Range range)
+    private void Write(KeyRangeBound lower, KeyRangeBound upper, V1.Range range)
     {
         if (lower.CompareTo(_at) > 0) Append(lower, new V1.Range { Skip = true });
         Append(upper, range);
     }
 
-    private void Append(ReconcileRangeBound upper, V1.Range range)
+    private void Append(KeyRangeBound upper, V1.Range range)
     {
         if (!upper.IsEnd)
         {

@@ -29,38 +29,38 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     public void Open(bool asOne)
     {
         if (asOne) Writer.WriteFingerprint(
-            ReconcileRangeBound.Start, ReconcileRangeBound.End, ComputeFingerprint(0, index.Count));
-        else Expand(ReconcileRangeBound.Start, ReconcileRangeBound.End, 0, index.Count);
+            KeyRangeBound.Start, KeyRangeBound.End, ComputeFingerprint(0, index.Count));
+        else Expand(KeyRangeBound.Start, KeyRangeBound.End, 0, index.Count);
     }
 
-    public void Compare(List<ReceivedReconcileRange> ranges)
+    public void Compare(List<ReceivedKeyRange> ranges)
     {
         for (int i = 0; i < ranges.Count; i++)
         {
-            ReceivedReconcileRange range = ranges[i];
+            ReceivedKeyRange range = ranges[i];
             long from = index.Rank(range.Lower), to = index.Rank(range.Upper);
             if (range.Wire.BodyCase == V1.Range.BodyOneofCase.Ids) CompareIds(ranges, i, from, to);
             else if (!_full) CompareFingerprint(ranges, i, from, to);
         }
     }
 
-    private void CompareIds(List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    private void CompareIds(List<ReceivedKeyRange> ranges, int i, long from, long to)
     {
-        ReceivedReconcileRange range = ranges[i];
+        ReceivedKeyRange range = ranges[i];
         var comparison = new RecordIdListComparison(HashListCodec.Read(range.Wire.Ids.Span), ToPush);
         index.Visit(from, to, ref comparison);
         ItemsRead += to - from;
         comparison.AddMissing(ToWant);
         if (comparison.FirstOverflow < 0 || _full) return;
         long left = from + comparison.FirstOverflow;
-        ReconcileRangeBound lower = left == from
-            ? range.Lower : ReconcileRangeBound.Between(index.GetAt(left - 1), index.GetAt(left));
+        KeyRangeBound lower = left == from
+            ? range.Lower : KeyRangeBound.Between(index.GetAt(left - 1), index.GetAt(left));
         Echo(lower, ranges, i, left, to);
     }
 
-    private void CompareFingerprint(List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    private void CompareFingerprint(List<ReceivedKeyRange> ranges, int i, long from, long to)
     {
-        ReceivedReconcileRange range = ranges[i];
+        ReceivedKeyRange range = ranges[i];
         RangeFingerprint ours = ComputeFingerprint(from, to);
         if (RangeFingerprint.TryRead(range.Wire.Fingerprint.Span, out RangeFingerprint theirs) && theirs == ours)
             return;
@@ -84,9 +84,9 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
     /// Adds this node's fingerprint of a range of records to the reply. If the reply is nearly full, one fingerprint
     /// covers this range and all remaining ones.
     /// </summary>
-    private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    private void Echo(KeyRangeBound lower, List<ReceivedKeyRange> ranges, int i, long from, long to)
     {
-        ReconcileRangeBound upper = ranges[i].Upper;
+        KeyRangeBound upper = ranges[i].Upper;
         if (!Writer.HasSpace(2 + 2))
         {
             _full = true;
@@ -96,14 +96,14 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
         Writer.WriteFingerprint(lower, upper, ComputeFingerprint(from, to));
     }
 
-    private void Expand(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    private void Expand(KeyRangeBound lower, KeyRangeBound upper, long from, long to)
     {
         _expansions++;
         if (to - from < ReconcileLimits.ListBelow) List(lower, upper, from, to);
         else Split(lower, upper, from, to);
     }
 
-    private void List(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    private void List(KeyRangeBound lower, KeyRangeBound upper, long from, long to)
     {
         var ids = new RecordIdCollector(new List<Hash256>((int)(to - from)));
         index.Visit(from, to, ref ids);
@@ -111,14 +111,14 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
         Writer.WriteIds(lower, upper, ids.ToBytes());
     }
 
-    private void Split(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    private void Split(KeyRangeBound lower, KeyRangeBound upper, long from, long to)
     {
         long start = from;
         for (int part = 1; part <= ReconcileLimits.SplitInto; part++)
         {
             long end = from + (part * (to - from) / ReconcileLimits.SplitInto);
-            ReconcileRangeBound bound = end == to
-                ? upper : ReconcileRangeBound.Between(index.GetAt(end - 1), index.GetAt(end));
+            KeyRangeBound bound = end == to
+                ? upper : KeyRangeBound.Between(index.GetAt(end - 1), index.GetAt(end));
             Writer.WriteFingerprint(lower, bound, ComputeFingerprint(start, end));
             (lower, start) = (bound, end);
         }

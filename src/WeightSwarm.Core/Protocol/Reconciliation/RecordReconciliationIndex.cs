@@ -28,7 +28,7 @@ internal sealed class RecordReconciliationIndex
     }
 
     /// <summary>Returns the number of items before a bound: 0 to <see cref="Count"/>.</summary>
-    public long Rank(ReconcileRangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
+    public long Rank(KeyRangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
 
     /// <summary>Returns the item at a zero-based rank.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The rank is not in [0, Count).</exception>

@@ -52,7 +52,7 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
         ArgumentNullException.ThrowIfNull(message);
         if (message.Answer && (_key is null || message.Session != _session))
             return ReconcileStep.Empty(ReconcileOutcome.Stale);
-        List<ReceivedReconcileRange>? ranges = ReconcileMessageReader.Read(message, out string reason);
+        List<ReceivedKeyRange>? ranges = ReconcileMessageReader.Read(message, out string reason);
         if (ranges is null)
         {
             if (message.Answer) Abandon();

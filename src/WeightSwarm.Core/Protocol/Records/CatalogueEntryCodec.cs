@@ -24,12 +24,12 @@ internal static class CatalogueEntryCodec
         ModelId = new Hash256(body.InfoHashV2.Span),
         Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
         Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
-        Extent = body.Extent switch
+        Completeness = body.Extent switch
         {
-            V1.Extent.Commit => GitCommitFileCoverage.Commit,
-            V1.Extent.Selection => GitCommitFileCoverage.Selection,
-            V1.Extent.Unconfirmed => GitCommitFileCoverage.Unconfirmed,
-            _ => GitCommitFileCoverage.Unknown,
+            V1.Extent.Commit => CommitCompleteness.Commit,
+            V1.Extent.Selection => CommitCompleteness.Selection,
+            V1.Extent.Unconfirmed => CommitCompleteness.Unconfirmed,
+            _ => CommitCompleteness.Unknown,
         },
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
@@ -49,7 +49,7 @@ internal static class CatalogueEntryCodec
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
-        Facts = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
+        WeightMetadata = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
         Aliases = body.Refs.Count + body.OtherNames.Count == 0 ? ModelAliases.None : ModelAliases.Create(
             body.Refs.Select(one => new GitRef(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs))),
             body.OtherNames),
@@ -61,11 +61,11 @@ internal static class CatalogueEntryCodec
         {
             Model = entry.Model,
             Revision = entry.Revision,
-            Extent = entry.Extent switch
+            Extent = entry.Completeness switch
             {
-                GitCommitFileCoverage.Commit => V1.Extent.Commit,
-                GitCommitFileCoverage.Selection => V1.Extent.Selection,
-                GitCommitFileCoverage.Unconfirmed => V1.Extent.Unconfirmed,
+                CommitCompleteness.Commit => V1.Extent.Commit,
+                CommitCompleteness.Selection => V1.Extent.Selection,
+                CommitCompleteness.Unconfirmed => V1.Extent.Unconfirmed,
                 _ => V1.Extent.Unspecified,
             },
             InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),
@@ -85,7 +85,7 @@ internal static class CatalogueEntryCodec
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
-            Facts = entry.Facts is null ? null : WeightMetadataCodec.Map(entry.Facts),
+            Facts = entry.WeightMetadata is null ? null : WeightMetadataCodec.Map(entry.WeightMetadata),
         };
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         // Only the entry of a model of several terabytes can be too large for its aliases.

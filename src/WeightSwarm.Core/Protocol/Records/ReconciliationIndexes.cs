@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
-    private CatalogueShardRecordIndexes? _scopes;
+    private PerShardIndexes? _scopes;
     private bool _isSharded;
 
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
@@ -65,11 +65,11 @@ internal sealed class ReconciliationIndexes(RecordTable table)
         LeasedGlobal.Remove(record);
     }
 
-    private CatalogueShardRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
+    private PerShardIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
 
-    private CatalogueShardRecordIndexes BuildScopes(int bits)
+    private PerShardIndexes BuildScopes(int bits)
     {
-        var scopes = new CatalogueShardRecordIndexes(bits);
+        var scopes = new PerShardIndexes(bits);
         foreach (var record in table.All) scopes.Add(record);
         return scopes;
     }

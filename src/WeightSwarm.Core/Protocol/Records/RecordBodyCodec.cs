@@ -74,7 +74,7 @@ public static class RecordBodyCodec
                 Domains = (V1.DomainRule)charter.Policy.Domains,
                 SliceBytes = (ulong)charter.Policy.SliceBytes,
                 Private = charter.Policy.IsPrivate,
-                MakeRoom = charter.Policy.MakesRoom,
+                MakeRoom = charter.Policy.RebalancesWhenFull,
             },
         };
         body.Curators.AddRange(charter.Curators.Select(c => new V1.Curator
@@ -207,7 +207,7 @@ public static class RecordBodyCodec
         body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
     {
         IsPrivate = body.Private,
-        MakesRoom = body.MakeRoom,
+        RebalancesWhenFull = body.MakeRoom,
     };
 
     private static bool IsValid(V1.Charter body) =>

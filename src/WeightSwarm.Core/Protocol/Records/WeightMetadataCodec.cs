@@ -43,9 +43,9 @@ internal static class WeightMetadataCodec
         }));
         body.Hazards.AddRange(facts.Hazards);
         body.Missing.AddRange(facts.Missing);
-        body.Needed.AddRange(facts.Related.Needed.Select(
+        body.Needed.AddRange(facts.Related.Required.Select(
             needed => new V1.NeededModel { Model = needed.Model, Parts = { needed.Parts } }));
-        body.MadeFrom.AddRange(facts.Related.MadeFrom);
+        body.MadeFrom.AddRange(facts.Related.DerivedFrom);
         return body;
     }
 

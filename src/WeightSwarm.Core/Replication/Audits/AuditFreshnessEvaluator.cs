@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>
 /// A replica's audit status. <c>Own</c> and <c>Audited</c> count as verified, and all other values as unaudited.
 /// </summary>
-public enum ReplicaEvidence
+public enum ReplicaAuditStatus
 {
     /// <summary>The replica is this node's own: it has hashed every piece and scrubs them periodically.</summary>
     Own,
@@ -45,20 +45,20 @@ public sealed class AuditFreshnessEvaluator(
     private readonly AuditSchedule _schedule = new(view, now);
 
     /// <summary>Returns a replica's audit status.</summary>
-    public ReplicaEvidence GetEvidence(ReplicaKey copy)
+    public ReplicaAuditStatus GetAuditStatus(ReplicaKey copy)
     {
-        if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaEvidence.Away : ReplicaEvidence.Own;
-        if (!tracker.Get(copy).HasCredit) return ReplicaEvidence.Failed;
+        if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaAuditStatus.Away : ReplicaAuditStatus.Own;
+        if (!tracker.Get(copy).HasCredit) return ReplicaAuditStatus.Failed;
         var oldestMs = now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
         var (passedMs, auditors, _) = FindLastPass(copy, oldestMs);
-        return passedMs > oldestMs ? ReplicaEvidence.Audited
-            : passedMs > 0 ? ReplicaEvidence.Stale
-            : auditors > 0 ? ReplicaEvidence.None
-            : ReplicaEvidence.NoAuditor;
+        return passedMs > oldestMs ? ReplicaAuditStatus.Audited
+            : passedMs > 0 ? ReplicaAuditStatus.Stale
+            : auditors > 0 ? ReplicaAuditStatus.None
+            : ReplicaAuditStatus.NoAuditor;
     }
 
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
-    public bool IsVerified(ReplicaKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
+    public bool IsVerified(ReplicaKey copy) => GetAuditStatus(copy) <= ReplicaAuditStatus.Audited;
 
     /// <summary>
     /// Whether 1.75 audit periods, enough for all its auditors to act, have gone by since a replica last passed an
@@ -125,5 +125,5 @@ public sealed class AuditFreshnessEvaluator(
 
     private bool IsAway(ReplicaKey copy) =>
         view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
-        holder.Away.Contains(copy.Slice);
+        holder.Unavailable.Contains(copy.Slice);
 }

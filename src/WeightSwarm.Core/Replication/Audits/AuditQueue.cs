@@ -27,14 +27,14 @@ internal sealed class AuditQueue
         public bool HasTimedOut { get; set; }
 
         public SortedSet<ScheduledAudit> GetSet(ScheduledAudit audit) =>
-            audit.Cause == AuditCause.Turn ? Turns : Others;
+            audit.Cause == AuditCause.Routine ? Turns : Others;
     }
 
     /// <summary>Earliest time at which an audit can start, or <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
     /// <summary>Whether any routine audit is pending.</summary>
-    public bool HasTurns => _turns > 0;
+    public bool HasRoutineAudits => _turns > 0;
 
     public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
 
@@ -54,7 +54,7 @@ internal sealed class AuditQueue
         }
         _byCopy.Add(audit.Copy, audit);
         audits.GetSet(audit).Add(audit);
-        if (audit.Cause == AuditCause.Turn) _turns++;
+        if (audit.Cause == AuditCause.Routine) _turns++;
         Reorder(audit.Copy.Holder, audits);
     }
 
@@ -95,7 +95,7 @@ internal sealed class AuditQueue
     {
         _byCopy.Remove(audit.Copy);
         audits.GetSet(audit).Remove(audit);
-        if (audit.Cause == AuditCause.Turn) _turns--;
+        if (audit.Cause == AuditCause.Routine) _turns--;
     }
 
     private void Reorder(NodeId holder, PerHolderAuditQueue audits)

@@ -30,7 +30,7 @@ internal sealed class AuditRunner(
     private readonly SortedDictionary<ReplicaKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
     private readonly SortedSet<ReplicaKey> _unsaved = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
-    private AuditAssignmentScanner? _scanner;
+    private DueAuditFinder? _scanner;
     private long? _unreportedMs;
     private long _reportedMs = long.MinValue, _saveDueMs = long.MaxValue;
     private bool _republish;
@@ -65,7 +65,7 @@ internal sealed class AuditRunner(
     /// <summary>Looks for replicas to audit, if the view has changed or a new audit window has started.</summary>
     public void Scan(SwarmView view, Instant now)
     {
-        _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue, FindReport);
+        _scanner ??= new DueAuditFinder(self, Tracker, _queue, FindReport);
         if (_scanner.IsWindowDue(view.Policy.Timings, now))
         {
             CorrectFutureTimes(view.Policy.Timings, now);
@@ -93,7 +93,7 @@ internal sealed class AuditRunner(
         if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
         _open.Remove(ended.Copy);
         var (audit, timings) = (open.Audit, view.Policy.Timings);
-        var context = new ConditionsAtAuditEnd(
+        var context = new AuditVerdictContext(
             now.UnixMs, view.IsAdvertised(ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
         var before = Tracker.Get(ended.Copy);
         var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);
@@ -116,9 +116,9 @@ internal sealed class AuditRunner(
             case AuditVerdict.Failed:
                 AuditOtherReplicas(view, ended.Copy, now);
                 break;
-            case AuditVerdict.Inconclusive when audit.Cause == AuditCause.Turn:
+            case AuditVerdict.Inconclusive when audit.Cause == AuditCause.Routine:
                 // The next window repeats the turn. A retry before that would wake the holder's disks.
-                if (ended.Outcome == StorageChallengeOutcome.Offline) _scanner!.NoteMissed(ended.Copy.Holder);
+                if (ended.Outcome == StorageChallengeOutcome.Offline) _scanner!.RecordMissed(ended.Copy.Holder);
                 break;
             case AuditVerdict.Inconclusive when context.IsAdvertised && audit.Tries + 1 < MaxTries:
                 Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
@@ -154,12 +154,12 @@ internal sealed class AuditRunner(
     private void StartChallenge(ScheduledAudit audit, SwarmView view, Instant now)
     {
         var (copy, timings) = (audit.Copy, view.Policy.Timings);
-        var isTurn = audit.Cause == AuditCause.Turn;
+        var isTurn = audit.Cause == AuditCause.Routine;
         if (!view.IsAdvertised(copy) || isTurn && HasPassed(copy, view, now)) return;
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
-            if (isTurn) _scanner!.NoteMissed(copy.Holder);
+            if (isTurn) _scanner!.RecordMissed(copy.Holder);
             else if (audit.Tries + 1 < MaxTries * 4)
                 Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
@@ -169,7 +169,7 @@ internal sealed class AuditRunner(
         _open.Add(copy, (nonce, audit));
         // Older daemons drop challenges beyond one per two seconds, which shows as a timeout.
         var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder)
-            ? AuditTimeWindows.GetTurnGapMs(timings) : GetGapMs(timings);
+            ? AuditTimeWindows.GetRoutineGapMs(timings) : GetGapMs(timings);
         _queue.OnChallengeStarted(copy.Holder, now.MonotonicMs + gapMs);
         Issued = (Issued.Challenges + 1, Issued.Leaves + audit.Leaves);
         outbox.Add(new CoreOutput.AuditChallengeRequest(copy, nonce, audit.Leaves,
@@ -250,6 +250,6 @@ internal sealed class AuditRunner(
     public long GetReportDueMs(TimingProfile timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue
         : Math.Max(
-            since + timings.AuditMs / (_queue.HasTurns ? 6 : 60),
+            since + timings.AuditMs / (_queue.HasRoutineAudits ? 6 : 60),
             _reportedMs == long.MinValue ? since : _reportedMs + timings.AuditMs / 4);
 }

@@ -38,9 +38,9 @@ public static class AuditTimeWindows
     /// half a second per stored model slice, but at least 30 minutes and at most three hours.
     /// </summary>
     internal static long GetLengthMs(long slices, TimingProfile timings) =>
-        Math.Max(timings.AuditMs / 48, Math.Min(slices, timings.AuditMs / 8 / GetTurnGapMs(timings)) *
-            GetTurnGapMs(timings));
+        Math.Max(timings.AuditMs / 48, Math.Min(slices, timings.AuditMs / 8 / GetRoutineGapMs(timings)) *
+            GetRoutineGapMs(timings));
 
     /// <summary>Returns the minimum time between two routine audits of the same peer by this node.</summary>
-    internal static long GetTurnGapMs(TimingProfile timings) => Math.Max(1, timings.PlanMs / 120);
+    internal static long GetRoutineGapMs(TimingProfile timings) => Math.Max(1, timings.PlanMs / 120);
 }

@@ -31,7 +31,7 @@ internal enum AuditVerdict
 /// <param name="IsAdvertised">Whether the audited node still advertises the slice, on an available volume.</param>
 /// <param name="HolderStartMs">When the audited node says that it started, in Unix milliseconds.</param>
 /// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
-internal readonly record struct ConditionsAtAuditEnd(
+internal readonly record struct AuditVerdictContext(
     long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
 
 /// <summary>
@@ -65,7 +65,7 @@ public sealed class AuditTracker
     internal void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
     /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
-    internal void NoteRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
+    internal void RecordRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
     /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
@@ -95,7 +95,7 @@ public sealed class AuditTracker
 
     /// <summary>Records the outcome of a challenge for <paramref name="leaves"/> blocks.</summary>
     internal AuditVerdict RecordOutcome(
-        ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, ConditionsAtAuditEnd context,
+        ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, AuditVerdictContext context,
         TimingProfile timings, string fault = "")
     {
         var (audits, verdict) = outcome switch
@@ -112,7 +112,7 @@ public sealed class AuditTracker
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyPass(
-        ReplicaAuditHistory audits, int leaves, ConditionsAtAuditEnd context)
+        ReplicaAuditHistory audits, int leaves, AuditVerdictContext context)
     {
         var passed = audits with { PassedMs = context.UnixMs, Passes = audits.Passes + 1, DeniedMs = 0 };
         if (audits.HasCredit) return (passed, AuditVerdict.Passed);
@@ -123,7 +123,7 @@ public sealed class AuditTracker
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyFailure(
-        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, string fault) =>
+        ReplicaAuditHistory audits, AuditVerdictContext context, string fault) =>
         context.CircuitBreakerOpen
             ? (audits, AuditVerdict.Inconclusive)
             : (audits with
@@ -136,7 +136,7 @@ public sealed class AuditTracker
             }, AuditVerdict.Failed);
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyDenial(
-        ReplicaAuditHistory audits, ConditionsAtAuditEnd context, TimingProfile timings)
+        ReplicaAuditHistory audits, AuditVerdictContext context, TimingProfile timings)
     {
         if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
         if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);

@@ -22,7 +22,7 @@ internal sealed class FetchProgressChallenger(
     private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
         BytesPerSecond = 50_000;
 
-    private readonly SortedDictionary<ReplicaKey, OpenChallenge> _open = [];
+    private readonly SortedDictionary<ReplicaKey, PendingProgressChallenge> _open = [];
     private readonly SortedDictionary<NodeId, Claimant> _claimants = [];
     private readonly SortedDictionary<ReplicaKey, RetryState> _next = [];
     private ImmutableArray<FetchProgressCheck> _checks = [];
@@ -32,7 +32,8 @@ internal sealed class FetchProgressChallenger(
     /// <param name="Responsive">Whether the last challenge was answered with the correct leaf.</param>
     private readonly record struct Claimant(long AskedMs, int Open, bool Responsive);
 
-    private sealed record OpenChallenge(Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
+    private sealed record PendingProgressChallenge(
+        Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
 
     /// <param name="NotBeforeMs">Earliest time of the next challenge.</param>
     /// <param name="Tries">Number of unsuccessful challenges.</param>
@@ -119,7 +120,8 @@ internal sealed class FetchProgressChallenger(
         // The sequence number cannot collide with that of an audit, a release or a timed challenge.
         var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
         _open.Add(
-            claim, new OpenChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
+            claim,
+            new PendingProgressChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
         var claimant = _claimants.GetValueOrDefault(claim.Holder);
         _claimants[claim.Holder] = claimant with { AskedMs = now.MonotonicMs, Open = claimant.Open + 1 };
         Count = (Count.Challenges + 1, Count.Shown);

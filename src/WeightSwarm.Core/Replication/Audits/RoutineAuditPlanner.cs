@@ -32,7 +32,7 @@ internal sealed class RoutineAuditPlanner(
     /// <param name="FromMs">Monotonic time at which the audits start.</param>
     /// <param name="LengthMs">Time over which the audits are spread.</param>
     /// <param name="StepMs">Extra delay per auditor rank; 0 except when catching up on missed audits.</param>
-    private readonly record struct HolderAuditTiming(int MaxRank, long FromMs, long LengthMs, long StepMs);
+    private readonly record struct PeerAuditSchedule(int MaxRank, long FromMs, long LengthMs, long StepMs);
 
     /// <summary>
     /// A replica to audit, with this node's position among its auditors (0 for the primary) and the time at which it
@@ -57,13 +57,13 @@ internal sealed class RoutineAuditPlanner(
         unixMs - timings.AuditMs * 11 / 12);
 
     /// <summary>Records that a node was offline when its routine audit was due, to audit it when it returns.</summary>
-    public void NoteMissed(NodeId holder) => _missed.Add(holder);
+    public void RecordMissed(NodeId holder) => _missed.Add(holder);
 
     /// <summary>Queues this node's routine audits for the current audit window. Call it once per window.</summary>
     public void PlanWindow(SwarmView view, Func<AuditSchedule> getSchedule, Instant now)
     {
         _missed.Clear();
-        var plans = new SortedDictionary<NodeId, HolderAuditTiming>();
+        var plans = new SortedDictionary<NodeId, PeerAuditSchedule>();
         foreach (var (holder, lengthMs) in GetWindowLengths(view))
             if (view.Nodes[holder].AbsentSinceMs is not null) _missed.Add(holder);
             else plans.Add(holder, PlanHolder(view, holder, lengthMs, now));
@@ -75,21 +75,21 @@ internal sealed class RoutineAuditPlanner(
     {
         var missed = returned.FindAll(_missed.Remove);
         if (missed.Count == 0) return;
-        var (lengths, plans) = (GetWindowLengths(view), new SortedDictionary<NodeId, HolderAuditTiming>());
+        var (lengths, plans) = (GetWindowLengths(view), new SortedDictionary<NodeId, PeerAuditSchedule>());
         foreach (var holder in missed)
             if (lengths.TryGetValue(holder, out var lengthMs))
                 plans.Add(holder, PlanCatchUp(lengthMs, view.Policy.Timings, now));
         QueueTurns(view, plans, getSchedule, now);
     }
 
-    private static HolderAuditTiming PlanHolder(SwarmView view, NodeId holder, long lengthMs, Instant now)
+    private static PeerAuditSchedule PlanHolder(SwarmView view, NodeId holder, long lengthMs, Instant now)
     {
         var timings = view.Policy.Timings;
         var window = AuditTimeWindows.GetWindow(now.UnixMs, timings);
         var startMs = AuditTimeWindows.GetStartMs(window, timings);
         // The margin covers a timer that fires late.
         if (now.UnixMs - startMs < lengthMs + timings.AuditTimeoutMs)
-            return new HolderAuditTiming(
+            return new PeerAuditSchedule(
                 AuditTimeWindows.GetPlaceInRound(holder, window), now.MonotonicMs + startMs - now.UnixMs, lengthMs, 0);
         var plan = PlanCatchUp(lengthMs, timings, now);
         return view.Nodes.Count <= MaxNodesToCatchUp || view.Nodes[holder].StartedMs > startMs
@@ -100,7 +100,7 @@ internal sealed class RoutineAuditPlanner(
     /// Schedules audits that missed their window. The primary auditor first gives a restarted node time to load its
     /// replicas. The backups follow within hours, because they or that node may be offline in the next window.
     /// </summary>
-    private static HolderAuditTiming PlanCatchUp(long lengthMs, TimingProfile timings, Instant now) =>
+    private static PeerAuditSchedule PlanCatchUp(long lengthMs, TimingProfile timings, Instant now) =>
         new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
 
     /// <summary>
@@ -125,7 +125,7 @@ internal sealed class RoutineAuditPlanner(
     }
 
     private void QueueTurns(
-        SwarmView view, SortedDictionary<NodeId, HolderAuditTiming> plans, Func<AuditSchedule> getSchedule, Instant now)
+        SwarmView view, SortedDictionary<NodeId, PeerAuditSchedule> plans, Func<AuditSchedule> getSchedule, Instant now)
     {
         if (plans.Count == 0) return;
         var freshness = new AuditFreshnessEvaluator(view, tracker, findReport, now);
@@ -146,7 +146,7 @@ internal sealed class RoutineAuditPlanner(
 
     /// <summary>Returns a node's replicas of one model to audit, ordered by when they last passed an audit.</summary>
     private List<RoutineAudit> FindTurns(
-        SwarmView view, Hash256 model, ModelSlicesOnNode holder, HolderAuditTiming plan, AuditSchedule schedule,
+        SwarmView view, Hash256 model, ModelSlicesOnNode holder, PeerAuditSchedule plan, AuditSchedule schedule,
         AuditFreshnessEvaluator freshness, Instant now)
     {
         List<RoutineAudit> turns = [];
@@ -175,7 +175,7 @@ internal sealed class RoutineAuditPlanner(
     /// Queues the audits of one node, grouped by model so that both nodes load each model's metadata only once. The
     /// model that has gone longest without a pass comes first, so that the same models are not always left over.
     /// </summary>
-    private void QueueBatches(List<List<RoutineAudit>> batches, HolderAuditTiming plan, long roundMs)
+    private void QueueBatches(List<List<RoutineAudit>> batches, PeerAuditSchedule plan, long roundMs)
     {
         var hashes = batches.ConvertAll(turns => RendezvousHashing.Draw(
             RendezvousHashing.ComputeOrderDigest(self.Hash, turns[0].Copy.Model) + (ulong)roundMs,
@@ -186,7 +186,7 @@ internal sealed class RoutineAuditPlanner(
             // The queue orders by due time, so a millisecond per turn keeps the order within the batch.
             var dueMs = plan.FromMs + (long)Math.BigMul(hash, (ulong)plan.LengthMs, out _);
             foreach (var turn in batches[n])
-                queue.Add(new ScheduledAudit(turn.Copy, AuditCause.Turn, dueMs++ + turn.Rank * plan.StepMs, 1));
+                queue.Add(new ScheduledAudit(turn.Copy, AuditCause.Routine, dueMs++ + turn.Rank * plan.StepMs, 1));
         }
     }
 }

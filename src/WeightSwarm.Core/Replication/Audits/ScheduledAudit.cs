@@ -6,11 +6,11 @@ namespace WeightSwarm.Core.Replication.Audits;
 internal enum AuditCause
 {
     /// <summary>A routine audit.</summary>
-    Turn,
+    Routine,
     /// <summary>The node that stores the replica has restarted.</summary>
     Restart,
     /// <summary>The replica is newly advertised.</summary>
-    FirstHolding,
+    NewReplica,
     /// <summary>In an earlier challenge, the node said that it did not have the model slice.</summary>
     Denial,
     /// <summary>A follow-up to a failed audit or timed challenge of the same node.</summary>

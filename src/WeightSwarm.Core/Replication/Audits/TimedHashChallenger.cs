@@ -48,7 +48,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     /// Records a timed challenge's outcome. Returns true if the peer's hash of the slice ranges differed from this
     /// node's, in which case the replica must be audited.
     /// </summary>
-    public bool OnChallengeEnded(CoreInput.TimedChallengeEnded ended)
+    public bool OnChallengeEnded(CoreInput.TimedHashChallengeEnded ended)
     {
         if (_open is not { } open || (open.Copy, open.Nonce) != (ended.Copy, ended.Nonce)) return false;
         _open = null;
@@ -66,7 +66,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         outbox.Add(
-            new CoreOutput.TimedChallengeRequest(copy, nonce, TimedHashRangeSelector.MaxSpans, timings.AuditTimeoutMs));
+            new CoreOutput.TimedHashChallengeRequest(
+                copy, nonce, TimedHashRangeSelector.MaxSpans, timings.AuditTimeoutMs));
         return nonce;
     }
 
@@ -93,7 +94,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     {
         foreach (var slice in own.Verified.Slices)
         {
-            if (model.Entry.SliceLeaves[slice] < TimedHashRangeSelector.MinLeaves || own.Away.Contains(slice))
+            if (model.Entry.SliceLeaves[slice] < TimedHashRangeSelector.MinLeaves || own.Unavailable.Contains(slice))
                 continue;
             foreach (var holder in model.Holders)
             {

@@ -18,7 +18,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveFetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly FetchThroughputMeter _throughput = new();
-    private readonly OwnClaimRateLimiter _claimRate = new();
+    private readonly FetchClaimRateLimiter _claimRate = new();
     // Models of which a fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
 
@@ -165,7 +165,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
             ClaimedMs = (ulong)fetch.ClaimedUnixMs,
             Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? SliceProgressMap.Empty : fetch.Parts).ToArray()),
         };
-        var ttl = Math.Max(timings.GetAcquireDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
+        var ttl = Math.Max(timings.GetFetchDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
         publisher.Publish(
             RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
             Math.Min(ttl, timings.LeaseTtlMs));

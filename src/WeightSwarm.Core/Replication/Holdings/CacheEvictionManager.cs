@@ -59,7 +59,7 @@ internal sealed class CacheEvictionManager(
     }
 
     /// <summary>Returns the cache's space usage, excluding the slices that <paramref name="read"/> needs.</summary>
-    public CacheSpaceBreakdown GetRoom(SwarmView view, SliceReadRequest read, Instant now)
+    public CacheSpaceBreakdown GetSpaceBreakdown(SwarmView view, SliceReadRequest read, Instant now)
     {
         var (spare, busy, kept) = (Cache.Erasing.Values.Sum(), 0L, 0L);
         foreach (var slice in new CacheEvictionEvaluator(view, replication, now).List())

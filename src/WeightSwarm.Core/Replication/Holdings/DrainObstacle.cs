@@ -17,7 +17,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// </summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
     {
-        var reader = new DeletionSafetyFactsReader(view, view.Self, now);
+        var reader = new ReplicaDeletionInputReader(view, view.Self, now);
         var placement = new UnplaceableSliceFinder(view, now);
         List<DrainObstacle> obstacles = [];
         foreach (var model in view.Watched)
@@ -40,16 +40,16 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {
-        var reader = new DeletionSafetyFactsReader(view, view.Self, now);
+        var reader = new ReplicaDeletionInputReader(view, view.Self, now);
         return view.Watched.SelectMany(model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
                 .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
             .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();
     }
 
-    private static bool Holds(ModelReplicationSnapshot model, SliceFetchAnnouncement claim) =>
+    private static bool Holds(ModelReplicationSnapshot model, FetchClaim claim) =>
         model.Holders.Any(holder => holder.Node == claim.Node && holder.Verified.Contains(claim.Slice));
 
     // How many new nodes count depends on the target, so each one has to be tried.
-    private static int GetReachableTarget(DeletionSafetyFacts facts) => Enumerable.Range(0, facts.Target)
+    private static int GetReachableTarget(ReplicaDeletionInput facts) => Enumerable.Range(0, facts.Target)
         .Last(target => ReplicaDeletionProcedure.CountSeen(facts with { Target = target }) >= target);
 }

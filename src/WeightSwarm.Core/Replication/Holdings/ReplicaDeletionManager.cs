@@ -60,20 +60,20 @@ internal sealed class ReplicaDeletionManager(
 
     /// <summary>Returns the Unix time in milliseconds of this node's current intent to delete a slice, or 0.</summary>
     public long GetTicketMs(Hash256 model, int slice) =>
-        _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
+        _releases.TryGetValue((model, slice), out var attempt) && attempt.IsPending ? attempt.Ticket.IssuedMs : 0;
 
     /// <summary>Returns the status of every pending deletion, ordered by model and slice.</summary>
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
-        var reader = new DeletionSafetyFactsReader(view, self, now);
-        return [.. _releases.Values.Select(release =>
+        var reader = new ReplicaDeletionInputReader(view, self, now);
+        return [.. _releases.Values.Select(attempt =>
         {
-            var facts = ReadFacts(reader, release);
-            return new ReplicaDeletionStatus(release.Model, release.Slice, release.Reason, release.Phase,
-                Math.Max(0, release.DueMs - now.MonotonicMs), facts is null
-                    ? 0 : ReplicaDeletionProcedure.CountAvailable(facts),
-                facts?.GetRequiredReplicas(release.Reason) ?? 0, release.StatusText);
+            var input = ReadFacts(reader, attempt);
+            return new ReplicaDeletionStatus(attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
+                Math.Max(0, attempt.DueMs - now.MonotonicMs), input is null
+                    ? 0 : ReplicaDeletionProcedure.CountAvailable(input),
+                input?.GetRequiredReplicas(attempt.Reason) ?? 0, attempt.StatusText);
         })];
     }
 
@@ -109,15 +109,15 @@ internal sealed class ReplicaDeletionManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
-        var reader = new DeletionSafetyFactsReader(view, self, now);
+        var reader = new ReplicaDeletionInputReader(view, self, now);
         var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
             .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
-            .OrderByDescending(r => r.Facts is { } facts
-                ? ReplicaDeletionProcedure.CountAvailable(facts) - facts.GetRequiredReplicas(r.Release.Reason)
+            .OrderByDescending(r => r.Facts is { } input
+                ? ReplicaDeletionProcedure.CountAvailable(input) - input.GetRequiredReplicas(r.Release.Reason)
                 : int.MinValue);
-        foreach (var (release, facts) in order.ToList())
-            Advance(release, CompleteFacts(release, facts, conditions, now), view.Policy.Timings, rule, now);
+        foreach (var (attempt, input) in order.ToList())
+            Advance(attempt, CompleteFacts(attempt, input, conditions, now), view.Policy.Timings, rule, now);
     }
 
     /// <summary>
@@ -129,14 +129,14 @@ internal sealed class ReplicaDeletionManager(
     {
         var key = (proof.Model, proof.Slice);
         if (view is null) return;
-        _selector.Room.OnProofReceived(proof, view.Policy.Timings, now);
-        if (!_releases.TryGetValue(key, out var release)) return;
-        if (release.Phase != ReplicaDeletionPhase.Collecting || proof.Nonce != DeriveNonce(release, proof.Holder))
+        _selector.Rebalancer.OnProofReceived(proof, view.Policy.Timings, now);
+        if (!_releases.TryGetValue(key, out var attempt)) return;
+        if (attempt.Phase != ReplicaDeletionPhase.Collecting || proof.Nonce != DeriveNonce(attempt, proof.Holder))
             return;
-        var received = ReplicaDeletionProcedure.RecordProof(release, proof.Holder, proof.Outcome, proof.TicketMs);
+        var received = ReplicaDeletionProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var facts = ReadFacts(new DeletionSafetyFactsReader(view, self, now), received);
-        Advance(received, CompleteFacts(received, facts, conditions, now), view.Policy.Timings, CreateRule(view), now);
+        var input = ReadFacts(new ReplicaDeletionInputReader(view, self, now), received);
+        Advance(received, CompleteFacts(received, input, conditions, now), view.Policy.Timings, CreateRule(view), now);
     }
 
     private const string UnknownModelReason =
@@ -144,41 +144,41 @@ internal sealed class ReplicaDeletionManager(
 
     private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
-    private DeletionSafetyFacts? ReadFacts(DeletionSafetyFactsReader reader, ReplicaDeletionAttempt release) =>
-        reader.Read(release.Model, release.Slice) is { } facts
-            ? facts with { CopiesToLeave = _selector.Find(release.Model, release.Slice)?.CopiesToLeave } : null;
+    private ReplicaDeletionInput? ReadFacts(ReplicaDeletionInputReader reader, ReplicaDeletionAttempt attempt) =>
+        reader.Read(attempt.Model, attempt.Slice) is { } input
+            ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
 
     /// <summary>
     /// Adds this node's own state to the inputs of a deletion. An unknown model has no holders to ask for proof, so its
     /// slices are deleted only once the deadline to free space has passed.
     /// </summary>
-    private DeletionSafetyFacts CompleteFacts(
-        ReplicaDeletionAttempt release, DeletionSafetyFacts? facts, ReplicaDeletionConditions conditions, Instant now)
+    private ReplicaDeletionInput CompleteFacts(
+        ReplicaDeletionAttempt attempt, ReplicaDeletionInput? input, ReplicaDeletionConditions conditions, Instant now)
     {
-        var candidate = _selector.Find(release.Model, release.Slice);
-        var known = facts ?? new DeletionSafetyFacts { Target = 1, Holders = [] };
+        var candidate = _selector.Find(attempt.Model, attempt.Slice);
+        var known = input ?? new ReplicaDeletionInput { Target = 1, Holders = [] };
         return known with
         {
             // A pin takes effect at once, not at the next planner pass.
-            Wanted = candidate is not null && replication.GetReleasable(release.Model).Contains(release.Slice)
-                && (candidate.IsOwnerRequested || !replication.Pinned.Contains(release.Model)),
+            Wanted = candidate is not null && replication.GetReleasable(attempt.Model).Contains(attempt.Slice)
+                && (candidate.IsOwnerRequested || !replication.Pinned.Contains(attempt.Model)),
             DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
             && now.UnixMs >= deadline,
-            BlockedReason = conditions.BlockedReason ?? (facts is null ? UnknownModelReason : candidate?.BlockedReason),
+            BlockedReason = conditions.BlockedReason ?? (input is null ? UnknownModelReason : candidate?.BlockedReason),
             MonitorsUnreachable = conditions.MonitorsUnreachable,
             Neighbours = conditions.Neighbours,
             MayAnnounce = _pending < MaxPending &&
-                (release.Reason != SliceDeletionReason.Trim || _pendingTrims < MaxTrims),
+                (attempt.Reason != SliceDeletionReason.Trim || _pendingTrims < MaxTrims),
         };
     }
 
     private void Advance(
-        ReplicaDeletionAttempt release, DeletionSafetyFacts facts, TimingProfile timings, ReplicaDeletionProcedure rule,
-        Instant now)
+        ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, TimingProfile timings,
+        ReplicaDeletionProcedure rule, Instant now)
     {
-        var key = (release.Model, release.Slice);
-        var (next, action) = rule.Advance(release, facts, now);
-        AdjustPendingCounts(release, -1);
+        var key = (attempt.Model, attempt.Slice);
+        var (next, action) = rule.Advance(attempt, input, now);
+        AdjustPendingCounts(attempt, -1);
         AdjustPendingCounts(next, 1);
         _releases[key] = next;
         switch (action)
@@ -190,10 +190,10 @@ internal sealed class ReplicaDeletionManager(
             case ReplicaDeletionAction.Challenge: SendChallenges(next, timings); break;
             case ReplicaDeletionAction.Drop: _releases.Remove(key); break;
             case ReplicaDeletionAction.Complete:
-                CompleteRelease(next, ReplicaDeletionProcedure.CountProven(next, facts), unproven: false, timings, now);
+                CompleteRelease(next, ReplicaDeletionProcedure.CountProven(next, input), unproven: false, timings, now);
                 break;
             case ReplicaDeletionAction.CompleteUnproven:
-                var left = ReplicaDeletionProcedure.CountAvailable(facts);
+                var left = ReplicaDeletionProcedure.CountAvailable(input);
                 PublishIntent(next with { Ticket = new ReplicaDeletionTicket(now.UnixMs, self) }, timings,
                     new V1.ReleaseIntent { Unproven = true, CopiesLeft = (uint)left });
                 CompleteRelease(next, left, unproven: true, timings, now);
@@ -201,18 +201,18 @@ internal sealed class ReplicaDeletionManager(
         }
     }
 
-    private void AdjustPendingCounts(ReplicaDeletionAttempt release, int by)
+    private void AdjustPendingCounts(ReplicaDeletionAttempt attempt, int by)
     {
-        if (!release.IsPending) return;
+        if (!attempt.IsPending) return;
         _pending += by;
-        if (release.Reason == SliceDeletionReason.Trim) _pendingTrims += by;
+        if (attempt.Reason == SliceDeletionReason.Trim) _pendingTrims += by;
     }
 
-    private void SendChallenges(ReplicaDeletionAttempt release, TimingProfile timings)
+    private void SendChallenges(ReplicaDeletionAttempt attempt, TimingProfile timings)
     {
-        foreach (var holder in release.Challenged)
+        foreach (var holder in attempt.Challenged)
             outbox.Add(new CoreOutput.PossessionChallengeRequest(
-                holder, release.Model, release.Slice, DeriveNonce(release, holder), timings.ProofValidityMs));
+                holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs));
     }
 
     /// <summary>
@@ -220,24 +220,24 @@ internal sealed class ReplicaDeletionManager(
     /// left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(
-        ReplicaDeletionAttempt release, int copiesLeft, bool unproven, TimingProfile timings, Instant now)
+        ReplicaDeletionAttempt attempt, int copiesLeft, bool unproven, TimingProfile timings, Instant now)
     {
-        AdjustPendingCounts(release, -1);
-        _releases.Remove((release.Model, release.Slice));
-        if (release.Reason == SliceDeletionReason.MakeRoom) _selector.Room.OnReleased();
-        replication.ReleaseSlice(release.Model, release.Slice, timings, now);
+        AdjustPendingCounts(attempt, -1);
+        _releases.Remove((attempt.Model, attempt.Slice));
+        if (attempt.Reason == SliceDeletionReason.MakeRoom) _selector.Rebalancer.OnReleased();
+        replication.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
         outbox.Add(
-            new CoreOutput.TrashSliceRequest(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
+            new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
     }
 
-    private void PublishIntent(ReplicaDeletionAttempt release, TimingProfile timings, V1.ReleaseIntent body)
+    private void PublishIntent(ReplicaDeletionAttempt attempt, TimingProfile timings, V1.ReleaseIntent body)
     {
-        body.TicketMs = (ulong)release.Ticket.IssuedMs;
-        body.Reason = SliceDeletionSelector.FormatReason(release.Reason);
-        if (release.Reason == SliceDeletionReason.MakeRoom && _selector.Room.Beneficiary is { } beneficiary)
+        body.TicketMs = (ulong)attempt.Ticket.IssuedMs;
+        body.Reason = SliceDeletionSelector.FormatReason(attempt.Reason);
+        if (attempt.Reason == SliceDeletionReason.MakeRoom && _selector.Rebalancer.Beneficiary is { } beneficiary)
             body.Beneficiary = Google.Protobuf.ByteString.CopyFrom(beneficiary.ToArray());
         publisher.Publish(
-            RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(release.Model, release.Slice), body,
+            RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice), body,
             timings.IntentTtlMs);
     }
 
@@ -251,6 +251,6 @@ internal sealed class ReplicaDeletionManager(
     }
 
     // The nonce is unpredictable to the holder, stable within an attempt, and different for each attempt.
-    private Nonce DeriveNonce(ReplicaDeletionAttempt release, NodeId holder) => Nonce.Derive(
-        secret.Span, release.Ticket.IssuedMs, release.Model, release.Slice, holder);
+    private Nonce DeriveNonce(ReplicaDeletionAttempt attempt, NodeId holder) => Nonce.Derive(
+        secret.Span, attempt.Ticket.IssuedMs, attempt.Model, attempt.Slice, holder);
 }

@@ -27,7 +27,7 @@ internal enum ReplicaDeletionAction
     Drop,
 }
 
-internal sealed record ReplicaDeletionStep(ReplicaDeletionAttempt Release, ReplicaDeletionAction Action);
+internal sealed record ReplicaDeletionStep(ReplicaDeletionAttempt Attempt, ReplicaDeletionAction Action);
 
 /// <summary>
 /// The procedure for safely deleting a replica: announce the intent, wait, then collect fresh proofs that other nodes
@@ -47,20 +47,20 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
 
     private const string MonitorsUnreachableText = "this node reaches fewer than half of the nodes that monitor it";
 
-    public ReplicaDeletionStep Advance(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
+    public ReplicaDeletionStep Advance(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
-        if (!facts.Wanted)
-            return release.IsPending
-                ? Withdraw(release, now, "no longer wanted")
-                : new ReplicaDeletionStep(release, ReplicaDeletionAction.Drop);
-        if (facts.DeadlinePassed) return new ReplicaDeletionStep(release, ReplicaDeletionAction.CompleteUnproven);
-        return release.Phase switch
+        if (!input.Wanted)
+            return attempt.IsPending
+                ? Withdraw(attempt, now, "no longer wanted")
+                : new ReplicaDeletionStep(attempt, ReplicaDeletionAction.Drop);
+        if (input.DeadlinePassed) return new ReplicaDeletionStep(attempt, ReplicaDeletionAction.CompleteUnproven);
+        return attempt.Phase switch
         {
-            ReplicaDeletionPhase.Waiting => Wait(release, facts, now),
-            ReplicaDeletionPhase.BackingOff => now.MonotonicMs < release.DueMs
-                ? new ReplicaDeletionStep(release, ReplicaDeletionAction.None)
-                : Wait(release with { Phase = ReplicaDeletionPhase.Waiting }, facts, now),
-            _ => AdvancePending(Exclude(release, facts), facts, now),
+            ReplicaDeletionPhase.Waiting => Wait(attempt, input, now),
+            ReplicaDeletionPhase.BackingOff => now.MonotonicMs < attempt.DueMs
+                ? new ReplicaDeletionStep(attempt, ReplicaDeletionAction.None)
+                : Wait(attempt with { Phase = ReplicaDeletionPhase.Waiting }, input, now),
+            _ => AdvancePending(Exclude(attempt, input), input, now),
         };
     }
 
@@ -70,15 +70,15 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// gossip has not delivered the intent yet.
     /// </summary>
     public static ReplicaDeletionAttempt RecordProof(
-        ReplicaDeletionAttempt release, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)
+        ReplicaDeletionAttempt attempt, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)
     {
-        if (release.Phase != ReplicaDeletionPhase.Collecting || !release.Challenged.Contains(holder)) return release;
-        var isEarlier = ticketMs > 0 && new ReplicaDeletionTicket(ticketMs, holder).CompareTo(release.Ticket) < 0;
-        return release with
+        if (attempt.Phase != ReplicaDeletionPhase.Collecting || !attempt.Challenged.Contains(holder)) return attempt;
+        var isEarlier = ticketMs > 0 && new ReplicaDeletionTicket(ticketMs, holder).CompareTo(attempt.Ticket) < 0;
+        return attempt with
         {
-            Challenged = release.Challenged.Remove(holder),
-            Proofs = release.Proofs.SetItem(holder, outcome),
-            Excluded = isEarlier ? release.Excluded.Add(holder) : release.Excluded,
+            Challenged = attempt.Challenged.Remove(holder),
+            Proofs = attempt.Proofs.SetItem(holder, outcome),
+            Excluded = isEarlier ? attempt.Excluded.Add(holder) : attempt.Excluded,
         };
     }
 
@@ -87,7 +87,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// and may supply at most a third of the target, rounded down, because one operator may control them all. Placement
     /// relaxes that limit when nodes are scarce, but deletion never does.
     /// </summary>
-    public static int CountIndependent(IEnumerable<OtherSliceHolder> holders, int target)
+    public static int CountIndependent(IEnumerable<PeerReplica> holders, int target)
     {
         SortedSet<string>? taken = null;
         int count = 0, onProbation = 0;
@@ -107,70 +107,70 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>Counts other nodes' replicas in distinct failure domains, as known from gossip.</summary>
-    public static int CountSeen(DeletionSafetyFacts facts) =>
-        CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
+    public static int CountSeen(ReplicaDeletionInput input) =>
+        CountIndependent(input.Holders.Where(h => h.Counts), input.Target);
 
     /// <summary>
     /// Counts the replicas that this node could rely on if it deleted its own: those on online nodes that do not plan
     /// to delete theirs. Replicas that share a failure domain count once.
     /// </summary>
-    public static int CountAvailable(DeletionSafetyFacts facts) =>
-        CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
+    public static int CountAvailable(ReplicaDeletionInput input) =>
+        CountIndependent(input.Holders.Where(h => h.Counts && !HasIntent(input, h.Node)), input.Target);
 
     /// <summary>Counts the replicas proved during this attempt, at most one per failure domain.</summary>
-    public static int CountProven(ReplicaDeletionAttempt release, DeletionSafetyFacts facts) =>
-        CountIndependent(facts.Holders.Where(holder =>
-        holder.Counts && !release.Excluded.Contains(holder.Node) &&
-        release.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven),
-        facts.Target);
+    public static int CountProven(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input) =>
+        CountIndependent(input.Holders.Where(holder =>
+        holder.Counts && !attempt.Excluded.Contains(holder.Node) &&
+        attempt.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven),
+        input.Target);
 
-    private ReplicaDeletionStep Wait(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
+    private ReplicaDeletionStep Wait(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
-        var (visible, needed) = (CountAvailable(facts), facts.GetRequiredReplicas(release.Reason));
+        var (visible, needed) = (CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
         if (visible < needed)
-            return KeepWaiting(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
-        if (facts.BlockedReason is { } why) return KeepWaiting(release, why);
-        if (facts.MonitorsUnreachable)
-            return KeepWaiting(release, MonitorsUnreachableText);
-        if (now.MonotonicMs < release.DueMs) return KeepWaiting(release, "waiting for its turn");
-        if (!facts.MayAnnounce) return KeepWaiting(release, "waiting for this node's other deletions to finish");
-        var announced = release with
+            return KeepWaiting(attempt, $"waiting for copies elsewhere: {visible} of {needed} seen");
+        if (input.BlockedReason is { } why) return KeepWaiting(attempt, why);
+        if (input.MonitorsUnreachable)
+            return KeepWaiting(attempt, MonitorsUnreachableText);
+        if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for its turn");
+        if (!input.MayAnnounce) return KeepWaiting(attempt, "waiting for this node's other deletions to finish");
+        var announced = attempt with
         {
             Phase = ReplicaDeletionPhase.Announced,
             DueMs = now.MonotonicMs + timings.ReleaseWaitMs,
             Ticket = new ReplicaDeletionTicket(now.UnixMs, self),
-            NeighboursAtStart = facts.Neighbours,
+            NeighboursAtStart = input.Neighbours,
             Excluded = [],
             Challenged = [],
             Proofs = ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty,
             StatusText = "waiting for all nodes to learn of the planned deletion",
         };
-        return new ReplicaDeletionStep(Exclude(announced, facts), ReplicaDeletionAction.Announce);
+        return new ReplicaDeletionStep(Exclude(announced, input), ReplicaDeletionAction.Announce);
     }
 
-    private ReplicaDeletionStep AdvancePending(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
+    private ReplicaDeletionStep AdvancePending(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
-        if (facts.BlockedReason is { } why) return Withdraw(release, now, why);
-        if (facts.MonitorsUnreachable)
-            return Withdraw(release, now, MonitorsUnreachableText);
-        if (2 * facts.Neighbours < release.NeighboursAtStart)
+        if (input.BlockedReason is { } why) return Withdraw(attempt, now, why);
+        if (input.MonitorsUnreachable)
+            return Withdraw(attempt, now, MonitorsUnreachableText);
+        if (2 * input.Neighbours < attempt.NeighboursAtStart)
             return Withdraw(
-                release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} peers are still connected");
-        if (CheckClockJump(release, now) is { } clockJump) return Withdraw(release, now, clockJump);
-        if (release.Phase == ReplicaDeletionPhase.Announced)
-            return now.MonotonicMs < release.DueMs
-                ? new ReplicaDeletionStep(release, ReplicaDeletionAction.None)
-                : StartChallenges(release, facts, now);
-        return Decide(release, facts, now);
+                attempt, now, $"only {input.Neighbours} of {attempt.NeighboursAtStart} peers are still connected");
+        if (CheckClockJump(attempt, now) is { } clockJump) return Withdraw(attempt, now, clockJump);
+        if (attempt.Phase == ReplicaDeletionPhase.Announced)
+            return now.MonotonicMs < attempt.DueMs
+                ? new ReplicaDeletionStep(attempt, ReplicaDeletionAction.None)
+                : StartChallenges(attempt, input, now);
+        return Decide(attempt, input, now);
     }
 
     /// <summary>
     /// Returns a reason to withdraw the deletion if the machine slept or its clock was changed, since other nodes may
     /// by now consider the intent expired. Otherwise null.
     /// </summary>
-    private string? CheckClockJump(ReplicaDeletionAttempt release, Instant now)
+    private string? CheckClockJump(ReplicaDeletionAttempt attempt, Instant now)
     {
-        var ageMs = now.UnixMs - release.Ticket.IssuedMs;
+        var ageMs = now.UnixMs - attempt.Ticket.IssuedMs;
         return ageMs < -timings.ClockSkewMs
             || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
             ? "the system clock jumped after the deletion was announced (by that clock, " +
@@ -179,10 +179,10 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     private ReplicaDeletionStep StartChallenges(
-        ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
+        ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
-        var asked = facts.Holders.Where(h => h.Counts && !release.Excluded.Contains(h.Node)).Take(MaxChallenged);
-        var collecting = release with
+        var asked = input.Holders.Where(h => h.Counts && !attempt.Excluded.Contains(h.Node)).Take(MaxChallenged);
+        var collecting = attempt with
         {
             Phase = ReplicaDeletionPhase.Collecting,
             DueMs = now.MonotonicMs + timings.ProofValidityMs,
@@ -190,34 +190,34 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
             StatusText = "asking other nodes to prove that they have copies",
         };
         return collecting.Challenged.IsEmpty
-            ? Decide(collecting, facts, now) : new ReplicaDeletionStep(collecting, ReplicaDeletionAction.Challenge);
+            ? Decide(collecting, input, now) : new ReplicaDeletionStep(collecting, ReplicaDeletionAction.Challenge);
     }
 
-    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, Instant now)
+    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
-        var (proven, needed) = (CountProven(release, facts), facts.GetRequiredReplicas(release.Reason));
+        var (proven, needed) = (CountProven(attempt, input), input.GetRequiredReplicas(attempt.Reason));
         // If processing was delayed past the deadline, the proofs are too old to use.
-        var late = now.MonotonicMs > release.DueMs;
+        var late = now.MonotonicMs > attempt.DueMs;
         if (proven >= needed && !late)
             return new ReplicaDeletionStep(
-                release with { StatusText = $"copies proven elsewhere: {proven} ({needed} needed)" },
+                attempt with { StatusText = $"copies proven elsewhere: {proven} ({needed} needed)" },
                 ReplicaDeletionAction.Complete);
-        if (!release.Challenged.IsEmpty && now.MonotonicMs < release.DueMs)
-            return new ReplicaDeletionStep(release, ReplicaDeletionAction.None);
-        return Withdraw(release, now, $"other nodes proved only {proven} of the {needed} copies needed");
+        if (!attempt.Challenged.IsEmpty && now.MonotonicMs < attempt.DueMs)
+            return new ReplicaDeletionStep(attempt, ReplicaDeletionAction.None);
+        return Withdraw(attempt, now, $"other nodes proved only {proven} of the {needed} copies needed");
     }
 
-    private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt release, DeletionSafetyFacts facts)
+    private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input)
     {
-        var excluded = release.Excluded;
-        foreach (var intent in facts.Intents)
-            if (intent.Ticket.Node != self && intent.Ticket.CompareTo(release.Ticket) < 0)
+        var excluded = attempt.Excluded;
+        foreach (var intent in input.Intents)
+            if (intent.Ticket.Node != self && intent.Ticket.CompareTo(attempt.Ticket) < 0)
                 excluded = excluded.Add(intent.Ticket.Node);
-        return excluded == release.Excluded ? release : release with { Excluded = excluded };
+        return excluded == attempt.Excluded ? attempt : attempt with { Excluded = excluded };
     }
 
-    private ReplicaDeletionStep Withdraw(ReplicaDeletionAttempt release, Instant now, string why) => new(
-        release with
+    private ReplicaDeletionStep Withdraw(ReplicaDeletionAttempt attempt, Instant now, string why) => new(
+        attempt with
         {
             Phase = ReplicaDeletionPhase.BackingOff,
             DueMs = now.MonotonicMs + timings.ReleaseBackoffMs + random.NextBelow(timings.ReleaseBackoffMs),
@@ -226,13 +226,13 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         },
         ReplicaDeletionAction.Withdraw);
 
-    private static ReplicaDeletionStep KeepWaiting(ReplicaDeletionAttempt release, string why) =>
-        new(release.StatusText == why ? release : release with { StatusText = why }, ReplicaDeletionAction.None);
+    private static ReplicaDeletionStep KeepWaiting(ReplicaDeletionAttempt attempt, string why) =>
+        new(attempt.StatusText == why ? attempt : attempt with { StatusText = why }, ReplicaDeletionAction.None);
 
     // Until this node has a ticket, every known intent precedes it.
-    private static bool HasIntent(DeletionSafetyFacts facts, NodeId node)
+    private static bool HasIntent(ReplicaDeletionInput input, NodeId node)
     {
-        foreach (var intent in facts.Intents)
+        foreach (var intent in input.Intents)
             if (intent.Ticket.Node == node)
                 return true;
         return false;

@@ -18,14 +18,14 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
-    private readonly SortedDictionary<Hash256, HeldModelSlices> _held = [];
+    private readonly SortedDictionary<Hash256, LocalHolding> _held = [];
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
     private readonly ReplicationPlanner _planner = new();
     private long? _oldestPublishedMs;
     // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _idleUntilMs = long.MinValue;
 
-    private sealed class HeldModelSlices
+    private sealed class LocalHolding
     {
         public SliceSet Slices { get; set; } = SliceSet.Empty;
         public SliceSet Releasing { get; set; } = SliceSet.Empty;
@@ -65,7 +65,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
 
     /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
-    public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; set; }
+    public (Hash256 Model, SliceSet Slices)? SpaceFreedFor { get; set; }
 
     /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
     public ReadThroughCache Cache { get; } = new(outbox);
@@ -352,7 +352,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         return current;
     }
 
-    private static bool IsDue(HeldModelSlices held, TimingProfile timings, Instant now) =>
+    private static bool IsDue(LocalHolding held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     private LocalPlannerInput CreatePlannerInput(bool quiet, FetchThroughput throughput)
@@ -373,7 +373,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             IsPaused = Space.IsPaused,
             Declines = Declines,
             Pinned = Pinned,
-            RoomMadeFor = RoomMadeFor,
+            SpaceFreedFor = SpaceFreedFor,
             Origins = Origins,
             Throughput = throughput,
         };
@@ -386,7 +386,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isCached) _fetches.Start(step, timings, now);
     }
 
-    private void PublishHolding(Hash256 model, HeldModelSlices held, TimingProfile timings, Instant now)
+    private void PublishHolding(Hash256 model, LocalHolding held, TimingProfile timings, Instant now)
     {
         held.Dirty = held.IsAwaitingRecovery = false;
         held.PublishedMs = now.MonotonicMs;
@@ -403,16 +403,16 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
     }
 
-    private void SetSlices(Hash256 model, HeldModelSlices held, SliceSet slices)
+    private void SetSlices(Hash256 model, LocalHolding held, SliceSet slices)
     {
         held.Slices = slices;
         HeldSlices = slices.IsEmpty ? HeldSlices.Remove(model) : HeldSlices.SetItem(model, slices);
     }
 
-    private HeldModelSlices GetOrAddHeld(Hash256 model)
+    private LocalHolding GetOrAddHeld(Hash256 model)
     {
         _idleUntilMs = long.MinValue;
-        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new HeldModelSlices();
+        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new LocalHolding();
         return held;
     }
 

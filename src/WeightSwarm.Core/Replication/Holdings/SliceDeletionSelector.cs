@@ -33,7 +33,7 @@ internal sealed record SliceDeletionCandidate(
 /// disappeared.
 /// </summary>
 internal sealed class SliceDeletionSelector(
-    NodeId self, ReplicationState replication, SpaceRebalancer room, SplitMix64 random)
+    NodeId self, ReplicationState replication, SpaceRebalancer rebalancer, SplitMix64 random)
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
@@ -43,9 +43,9 @@ internal sealed class SliceDeletionSelector(
     /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
     /// or space is being freed for another model.
     /// </summary>
-    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || room.IsActive;
+    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || rebalancer.IsActive;
 
-    public SpaceRebalancer Room => room;
+    public SpaceRebalancer Rebalancer => rebalancer;
 
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
 
@@ -74,12 +74,12 @@ internal sealed class SliceDeletionSelector(
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
     {
-        var reader = new DeletionSafetyFactsReader(view, self, now);
+        var reader = new ReplicaDeletionInputReader(view, self, now);
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
-        room.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
-        foreach (var (slice, copiesToLeave) in room.GetReleases())
+        rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
+        foreach (var (slice, copiesToLeave) in rebalancer.GetReleases())
             _candidates.TryAdd(
                 (slice.Model, slice.Slice),
                 new SliceDeletionCandidate(SliceDeletionReason.MakeRoom, 0, DeadlineUnixMs: null, BlockedReason: null)
@@ -91,7 +91,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseForDemand(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        DeletionSafetyFactsReader reader, TimingProfile timings)
+        ReplicaDeletionInputReader reader, TimingProfile timings)
     {
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
@@ -121,7 +121,7 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
-    private long GetCachedBytes(FreeUpSpaceRequest demand, DeletionSafetyFactsReader reader)
+    private long GetCachedBytes(FreeUpSpaceRequest demand, ReplicaDeletionInputReader reader)
     {
         var (cache, bytes) = (replication.Cache, 0L);
         foreach (var (model, slices) in demand.From)
@@ -134,7 +134,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseTrims(
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        DeletionSafetyFactsReader reader, ReplicaDeletionConditions conditions, Instant now)
+        ReplicaDeletionInputReader reader, ReplicaDeletionConditions conditions, Instant now)
     {
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         var since = _policy == view.Policy ? _surplusSince : [];

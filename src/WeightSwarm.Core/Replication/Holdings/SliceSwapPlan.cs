@@ -9,11 +9,11 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// A local replica that could be deleted to free space for another model. <c>Others</c> counts the independent replicas
 /// that other nodes intend to keep, and <c>Floor</c> is the minimum that must remain.
 /// </summary>
-internal sealed record ReleasableSlice(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
+internal sealed record DeletableReplica(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
 
 /// <summary>The slices of one model to fetch, and the local replicas to delete to free space for them.</summary>
 internal sealed record SliceSwapPlan(
-    ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<ReleasableSlice> Releases)
+    ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<DeletableReplica> Releases)
 {
     /// <summary>Maximum number of slices that one swap may fetch, and also that it may delete.</summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
@@ -30,10 +30,10 @@ internal sealed record SliceSwapPlan(
     /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, most replicated first. To
     /// break up few complete models, ties go to the model of which this node stores least, starting from its end.
     /// </summary>
-    public static List<ReleasableSlice> ListSpare(
-        SwarmView view, ReplicationState replication, DeletionSafetyFactsReader reader)
+    public static List<DeletableReplica> ListSpare(
+        SwarmView view, ReplicationState replication, ReplicaDeletionInputReader reader)
     {
-        var spare = new List<(ReleasableSlice Slice, long HeldBytes)>();
+        var spare = new List<(DeletableReplica Slice, long HeldBytes)>();
         foreach (var model in view.Watched.Where(model => !model.Origin.HasChanged))
         {
             var (entry, floor) = (model.Entry, GetFloor(model, view.Policy));
@@ -44,7 +44,7 @@ internal sealed record SliceSwapPlan(
                 if (reader.Read(entry.ModelId, slice) is { } facts
                     && ReplicaDeletionProcedure.CountAvailable(facts) is var others && others >= floor)
                     spare.Add(
-                        (new ReleasableSlice(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
+                        (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes));
         }
         return
@@ -63,7 +63,7 @@ internal sealed record SliceSwapPlan(
     /// <param name="spare">The result of <see cref="ListSpare"/>.</param>
     /// <param name="freeBytes">The space that is already free.</param>
     public static SliceSwapPlan? Create(
-        IReadOnlyList<SliceAwaitingSpace> wanted, int copies, IEnumerable<ReleasableSlice> spare, long freeBytes)
+        IReadOnlyList<SliceAwaitingSpace> wanted, int copies, IEnumerable<DeletableReplica> spare, long freeBytes)
     {
         var available = spare.Where(s => s.Others > copies && s.Model != wanted[0].Model).Take(MaxSlices).ToList();
         var (capacity, fetchBytes) = (freeBytes + available.Sum(s => s.Bytes), 0L);

@@ -49,7 +49,7 @@ internal sealed class SpaceRebalancer(
     /// Returns the local slices to delete now to make room for an under-replicated model. Each comes with the number of
     /// replicas that must remain on other nodes.
     /// </summary>
-    public IEnumerable<(ReleasableSlice Slice, int CopiesToLeave)> GetReleases() =>
+    public IEnumerable<(DeletableReplica Slice, int CopiesToLeave)> GetReleases() =>
         _round is { Unproven.Count: 0 } round
             ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
 
@@ -88,14 +88,14 @@ internal sealed class SpaceRebalancer(
     {
         if (_round is not { } round) return;
         round.HasReleased = true;
-        replication.RoomMadeFor = (round.Model, SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice)));
+        replication.SpaceFreedFor = (round.Model, SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice)));
     }
 
     private void Start(SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
     {
         foreach (var (model, _) in _retryMs.Where(retry => retry.Value <= now.MonotonicMs).ToList())
             _retryMs.Remove(model);
-        var reader = new DeletionSafetyFactsReader(view, self, now);
+        var reader = new ReplicaDeletionInputReader(view, self, now);
         var spare = SliceSwapPlan.ListSpare(view, replication, reader);
         var mostCopies = spare.Count == 0 ? 0 : spare[0].Others;
         foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
@@ -153,7 +153,7 @@ internal sealed class SpaceRebalancer(
     private void End(SliceSwapRound round, long retryInMs, Instant now)
     {
         if (retryInMs > 0) _retryMs[round.Model] = now.MonotonicMs + retryInMs;
-        (_round, replication.RoomMadeFor) = (null, null);
+        (_round, replication.SpaceFreedFor) = (null, null);
     }
 
     /// <summary>

@@ -25,7 +25,7 @@ public sealed class UpstreamCheckScheduler
     private sealed class ModelCheckSchedule(Hash256 score)
     {
         /// <summary>
-        /// This node's rank among the checkers; lowest wins. See <see cref="UpstreamStatusVerdict"/>.
+        /// This node's rank among the checkers; lowest wins. See <see cref="DownloadOriginVerdict"/>.
         /// </summary>
         public Hash256 Score => score;
         /// <summary>Whether the model has a download origin, with the inputs for which that was computed.</summary>
@@ -98,12 +98,12 @@ public sealed class UpstreamCheckScheduler
         var (entry, watchers) = (model.Entry, model.Origin.Watchers);
         if (!_watches.TryGetValue(entry.ModelId, out var watch))
             _watches[entry.ModelId] = watch =
-                new ModelCheckSchedule(UpstreamStatusVerdict.ComputeScore(entry.ModelId, view.Self));
+                new ModelCheckSchedule(DownloadOriginVerdict.ComputeScore(entry.ModelId, view.Self));
         if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))
             watch.Origin = (entry, view.Policy, UpstreamLocation.FromEntry(entry, view.Policy) is not null);
-        if (watch.Origin.Exists && (watchers.Length < UpstreamStatusVerdict.MaxWatchers
+        if (watch.Origin.Exists && (watchers.Length < DownloadOriginVerdict.MaxWatchers
             || FindOwnResult(view, model) is not null
-            || watch.Score.CompareTo(UpstreamStatusVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
+            || watch.Score.CompareTo(DownloadOriginVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
             return watch;
         watch.NotBeforeMs = watch.ReportedMs = null;
         return null;
@@ -134,7 +134,7 @@ public sealed class UpstreamCheckScheduler
         if (own is null)
         {
             var place = model.Holders.Count(
-                holder => UpstreamStatusVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
+                holder => DownloadOriginVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
             watch.NotBeforeMs = now.MonotonicMs + place * timings.OriginStepMs + random.NextBelow(timings.OriginStepMs);
             return watch.NotBeforeMs.Value;
         }

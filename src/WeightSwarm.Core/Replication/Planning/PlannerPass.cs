@@ -17,8 +17,8 @@ internal sealed class PlannerPass
     private readonly LocalPlannerInput _own;
     private readonly PlannerNodeTable _nodes;
     private readonly ReplicaPlacementRanker _candidates;
-    private readonly FetchAnnouncementBudget _budget;
-    private readonly FetchProgressCheckSelector _claimChecks;
+    private readonly FetchClaimBudget _budget;
+    private readonly ProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
     private readonly PartialCopyCompleter _consolidator;
     private readonly PriorityFetchScheduler _committed;
@@ -37,9 +37,9 @@ internal sealed class PlannerPass
         _consolidator = consolidator;
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
-        _budget = new FetchAnnouncementBudget(view.Policy, own);
+        _budget = new FetchClaimBudget(view.Policy, own);
         _committed = new PriorityFetchScheduler(own, _budget, view.Policy.Timings);
-        _claimChecks = new FetchProgressCheckSelector(_nodes, _candidates);
+        _claimChecks = new ProgressCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
     }
 
@@ -65,7 +65,7 @@ internal sealed class PlannerPass
             ClaimChecks = [.. _claimChecks.Found],
             ConsolidationDueMs = _consolidator.DueMs,
             // Space that was freed now would go to the committed slices.
-            Shortages = _committed.ReservedBytes > 0 || !_view.Policy.MakesRoom ? []
+            Shortages = _committed.ReservedBytes > 0 || !_view.Policy.RebalancesWhenFull ? []
                 : [.. _deficits.Select(deficit => SliceAwaitingSpace.FromDeficit(deficit, _own))
                     .OfType<SliceAwaitingSpace>()],
         };
@@ -108,7 +108,7 @@ internal sealed class PlannerPass
         _candidates.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
         _partialCopies.Add(
-            new PartialCopy(model, slice, _candidates.OwnScore, HeldModelPortion.GetBytes(model.Entry, missing)));
+            new PartialCopy(model, slice, _candidates.OwnScore, NodeModelProgress.GetBytes(model.Entry, missing)));
     }
 
     private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
@@ -155,7 +155,7 @@ internal sealed class PlannerPass
             Candidates = obstacle is null ? _candidates.Count(bytes) : default,
             Workers = obstacle is null ? _candidates.FindWorkersAhead(tally, count, bytes) : default,
             IsStarted = _candidates.IsWorking,
-            JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetAcquireDelays(count.Urgency).StepMs / 5),
+            JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(count.Urgency).StepMs / 5),
             Obstacle = obstacle,
             IsAddition = IsAddition(tally.Model),
         });

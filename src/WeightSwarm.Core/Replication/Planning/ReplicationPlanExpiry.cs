@@ -59,7 +59,7 @@ internal static class ReplicationPlanExpiry
     private static bool IsTimeDependent(ModelReplicationSnapshot model)
     {
         foreach (var holder in model.Holders)
-            if (!holder.Away.IsEmpty)
+            if (!holder.Unavailable.IsEmpty)
                 return true;
         foreach (var claim in model.Claims)
             if (!Holds(model, claim))
@@ -67,7 +67,7 @@ internal static class ReplicationPlanExpiry
         return false;
     }
 
-    private static bool Holds(ModelReplicationSnapshot model, SliceFetchAnnouncement claim)
+    private static bool Holds(ModelReplicationSnapshot model, FetchClaim claim)
     {
         foreach (var holder in model.Holders)
             if (holder.Node == claim.Node)

@@ -61,7 +61,7 @@ public static class LeaveNetworkPlanner
 
     private static bool IsHeldElsewhere(SwarmView view, ModelReplicationSnapshot model, int slice) =>
         model.Holders.Any(holder =>
-        holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Away.Contains(slice)
+        holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice)
         && view.Nodes.TryGetValue(holder.Node, out var node) && node.AbsentSinceMs is null
         && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

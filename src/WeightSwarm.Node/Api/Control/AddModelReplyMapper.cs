@@ -23,7 +23,7 @@ internal static class AddModelReplyMapper
     private static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;
-        var others = ModelSourcePeerFinder.GetCompleteHolders(core, entry.ModelId).Count;
+        var others = ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count;
         var result = new AddResult
         {
             Model = ModelReplyMapper.Map(core, entry),
@@ -31,11 +31,11 @@ internal static class AddModelReplyMapper
             Held = outcome.AlreadyHeld,
             Proposed = outcome.Proposed,
             Holders = (uint)others + 1,
-            Facts = outcome.Facts is { } read
+            Facts = outcome.Inspection is { } read
                 ? ModelMetadataReplyMapper.Map(read) : ModelMetadataReplyMapper.Map(entry, outcome.Paths),
         };
         result.Notes.AddRange(outcome.Notes);
-        var related = (outcome.Facts?.Facts ?? entry.Facts)?.Related;
+        var related = (outcome.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
         result.Needed.AddRange(new ModelDependencyMapper(core, fetching, now, related).Map(related));
         return result;
     }

@@ -49,7 +49,7 @@ internal sealed class AdoptLocalModelsHandler(
     {
         var model = ToFoundModel(request.Model);
         if (ExplainUnreadable(ServiceSandbox.Detect(), request.Model) is { } reason)
-            throw ControlException.NotReadable(reason);
+            throw CommandException.NotReadable(reason);
         await AddModelProgressStream.RunAsync(
             responseStream, inbox, jobs, clock,
             async (progress, phase) =>
@@ -74,10 +74,10 @@ internal sealed class AdoptLocalModelsHandler(
     {
         foreach (var path in model.Files.Select(file => file.Place).Append(model.Path))
             if (!Path.IsPathRooted(path))
-                throw ControlException.Usage("bad-path", $"'{path}' is not an absolute path");
+                throw CommandException.Usage("bad-path", $"'{path}' is not an absolute path");
         foreach (var file in model.Files)
             if (ModelPath.Validate(file.Path) is { } fault)
-                throw ControlException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
+                throw CommandException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
         return new DiscoveredModel
         {
             Store = new ToolCacheFolder("", model.Store),
@@ -98,7 +98,7 @@ internal sealed class AdoptLocalModelsHandler(
     }
 
     private static StandingInfo MapStatus(
-        DiscoveredModelStatus status, string? unreadable, ModelPrivacyResult access) =>
+        DiscoveredModelStatus status, string? unreadable, ModelAccessInfo access) =>
         new()
         {
             PrivateReason = access.PrivateReason,

@@ -39,8 +39,8 @@ internal static class AuditReplyMapper
     private static void AddEvidence(
         WhyCopy copy, AuditSnapshot audits, AuditFreshnessEvaluator freshness, ReplicaKey key)
     {
-        var evidence = freshness.GetEvidence(key);
-        copy.Verified = evidence <= ReplicaEvidence.Audited;
+        var evidence = freshness.GetAuditStatus(key);
+        copy.Verified = evidence <= ReplicaAuditStatus.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
         if (audits.WasSlow(key)) copy.Reason += "; the holder was slow to answer the last audit";
@@ -65,13 +65,13 @@ internal static class AuditReplyMapper
     }
 
     /// <summary>Describes a replica's audit status without times, so that equal statuses can be grouped.</summary>
-    private static string DescribeEvidence(ReplicaEvidence evidence) => evidence switch
+    private static string DescribeEvidence(ReplicaAuditStatus evidence) => evidence switch
     {
-        ReplicaEvidence.Own => "; this node's own",
-        ReplicaEvidence.Audited => "; audited recently",
-        ReplicaEvidence.Stale => "; not audited recently",
-        ReplicaEvidence.None => "; not audited yet",
-        ReplicaEvidence.NoAuditor => "; no node at another location can audit it yet",
+        ReplicaAuditStatus.Own => "; this node's own",
+        ReplicaAuditStatus.Audited => "; audited recently",
+        ReplicaAuditStatus.Stale => "; not audited recently",
+        ReplicaAuditStatus.None => "; not audited yet",
+        ReplicaAuditStatus.NoAuditor => "; no node at another location can audit it yet",
         _ => "",
     };
 }

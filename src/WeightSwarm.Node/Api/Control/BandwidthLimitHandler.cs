@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
 internal sealed class BandwidthLimitHandler(
-    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, TransferPauseLoop pausing)
+    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, PauseConditionMonitor pausing)
 {
     private const ulong MinRate = SettingValueType.MinRate;
 
@@ -19,31 +19,31 @@ internal sealed class BandwidthLimitHandler(
     {
         var hasRate = request.HasUp || request.HasDown;
         if (!hasRate && !request.HasMonthly)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "no-rate", "no rate given: use --up RATE, --down RATE, or both, or --monthly SIZE");
         if (request.HasMonthly) ValidateMonthly(request, hasRate);
         var rule = new RateLimitRule(
             [.. request.When.Select(ParseWindow).Distinct()],
             request.HasUp ? ValidateRate(request.Up, "up") : null,
             request.HasDown ? ValidateRate(request.Down, "down") : null);
-        var schedule = hasRate ? bandwidth.Commanded.With(rule) : bandwidth.Commanded;
+        var schedule = hasRate ? bandwidth.CliRules.With(rule) : bandwidth.CliRules;
         if (schedule.Rules.Length > MaxRules)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "too-many-rules", $"there are already {MaxRules} rules: remove some with `limits clear`");
-        if (request.HasMonthly) monthly.SetCommandedCap((long)request.Monthly);
+        if (request.HasMonthly) monthly.SetCliCap((long)request.Monthly);
         return await ApplyAsync(schedule, cancellation);
     }
 
     public async Task<LimitsReply> ClearLimitsAsync(ClearLimitsRequest request, CancellationToken cancellation)
     {
-        var rules = bandwidth.Commanded.Rules;
+        var rules = bandwidth.CliRules.Rules;
         var kept = rules;
         if (request.When.Count > 0)
         {
             var when = new RateLimitRule([.. request.When.Select(ParseWindow).Distinct()], null, null).When;
             kept = rules.RemoveAll(r => r.When == when);
             if (kept.Length == rules.Length)
-                throw new ControlException(
+                throw new CommandException(
                     CommandExitCode.NotFound, "no-such-rule",
                     bandwidth.Configured.Rules.Any(r => r.When == when)
                         ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
@@ -53,7 +53,7 @@ internal sealed class BandwidthLimitHandler(
         else
         {
             kept = [];
-            monthly.SetCommandedCap(null);
+            monthly.SetCliCap(null);
         }
         return await ApplyAsync(new RateLimitSchedule(kept), cancellation);
     }
@@ -68,7 +68,7 @@ internal sealed class BandwidthLimitHandler(
     public async Task<LimitsReply> ShowLimitsAsync(CancellationToken cancellation)
     {
         var reply = new LimitsReply { InForce = await GetLimitsInForceAsync(cancellation) };
-        var commanded = bandwidth.Commanded.Rules;
+        var commanded = bandwidth.CliRules.Rules;
         foreach (var rule in bandwidth.Schedule.Rules)
         {
             var info = MapRule(rule);
@@ -108,24 +108,24 @@ internal sealed class BandwidthLimitHandler(
     }
 
     private static WeeklyTimeWindow ParseWindow(string text) => WeeklyTimeWindow.Parse(text)
-        ?? throw ControlException.Usage(
+        ?? throw CommandException.Usage(
             "bad-when",
             $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
 
     private static void ValidateMonthly(SetLimitsRequest request, bool hasRate)
     {
         if (request.Monthly > long.MaxValue)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-size", $"--monthly {request.Monthly} bytes is out of range: use a size such as 1TB, or unlimited");
         if (request.When.Count > 0 && !hasRate)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-when", $"--when '{request.When[0]}' applies only to --up and --down: use --monthly without it");
     }
 
     private static int ValidateRate(ulong rate, string direction)
     {
         if (rate == 0 || rate is >= MinRate and <= int.MaxValue) return (int)rate;
-        throw ControlException.Usage(
+        throw CommandException.Usage(
             "bad-rate",
             $"--{direction} {rate} bytes per second is out of range: use {ByteSize.Format((long)MinRate)} to " +
             $"{ByteSize.Format(int.MaxValue)}, or unlimited");

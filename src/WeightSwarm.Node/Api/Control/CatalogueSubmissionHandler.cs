@@ -23,7 +23,7 @@ internal sealed class CatalogueSubmissionHandler(
     /// Queues the selected local models for submission to the network's catalogue. The reply lists them, and the other
     /// local models that could be submitted.
     /// </summary>
-    /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
+    /// <exception cref="CommandException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
@@ -61,7 +61,7 @@ internal sealed class CatalogueSubmissionHandler(
         SwarmCore core, IReadOnlyList<Entry> named, IEnumerable<Entry> others)
     {
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "withdrawn",
                 $"{withdrawn.Model} was withdrawn from this network; to bring it back, 'add' a folder with its files, "
                     + "which `weightswarm restore MODEL DIR` creates");

@@ -16,21 +16,21 @@ internal static class CommitProofMapper
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
     /// <summary>
-    /// Maps a commit proof, and throws <see cref="ControlException"/> if it is missing or invalid. The reply includes
+    /// Maps a commit proof, and throws <see cref="CommandException"/> if it is missing or invalid. The reply includes
     /// the Git objects unless <paramref name="getPath"/>, which locates a complete local file, is null.
     /// </summary>
     public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
         if (found.IsRejected)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.VerificationFailed, "proof-refused",
                 $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. The model itself is " +
                 "unchanged since it was catalogued");
         if (found.Problem.Length > 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "no-proof",
                 $"{entry.Model}@{entry.Revision} was added without proof that it matches a Git commit: its files " +
                 "match the catalogue, but there is no record of where they came from");

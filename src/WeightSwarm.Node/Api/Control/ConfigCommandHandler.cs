@@ -28,10 +28,10 @@ internal sealed class ConfigCommandHandler(
         reply.Faults.AddRange(settings.ReloadErrors.Select(SettingMapper.Map));
         foreach (var setting in settings.GetPendingRestart())
             Replace(reply, settings.AtStartup.GetValue(setting), (info, written) => info.Restart = written);
-        foreach (var value in bandwidth.Commanded.Rules.SelectMany(ToSettingValues))
+        foreach (var value in bandwidth.CliRules.Rules.SelectMany(ToSettingValues))
             if (value.Setting.IsRepeated) reply.Settings.Add(SettingMapper.Map(value));
             else Replace(reply, value, (info, written) => info.Overruled = written);
-        if (monthly.CommandedCap is { } cap)
+        if (monthly.CliCap is { } cap)
         {
             var text = cap == 0 ? "unlimited" : ByteSize.Format(cap);
             var value = new SettingValue(SettingTable.MonthlyTraffic, -1, [cap], text, _limits);

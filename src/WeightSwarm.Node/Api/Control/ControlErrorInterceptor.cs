@@ -56,17 +56,17 @@ internal sealed class ControlErrorInterceptor(StartupProgress startup) : Interce
     }
 
     /// <summary>Returns the error to report for a handler's exception; null if the exception is a bug.</summary>
-    internal static ControlException? ToExpectedError(Exception e) => e switch
+    internal static CommandException? ToExpectedError(Exception e) => e switch
     {
-        ControlException expected => expected,
+        CommandException expected => expected,
         IOException when DiskErrorClassifier.IsNoSpace(e) =>
-            new ControlException(CommandExitCode.NoSpace, "no-space", $"{e.Message}; free some space"),
+            new CommandException(CommandExitCode.NoSpace, "no-space", $"{e.Message}; free some space"),
         IOException or UnauthorizedAccessException or TorrentEngineException =>
-            new ControlException(CommandExitCode.Failure, "failure", e.Message),
+            new CommandException(CommandExitCode.Failure, "failure", e.Message),
         _ => null,
     };
 
-    private static RpcException ToRpc(ControlException e) => new(
+    private static RpcException ToRpc(CommandException e) => new(
         new Status(ToStatusCode(e.Exit), e.Message),
         new Metadata
         {

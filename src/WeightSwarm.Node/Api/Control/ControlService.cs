@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ControlService(
     StatusHandler status, NetworkCommandHandler network, DonatedSpaceHandler donations, ModelCommandHandler models,
     ModelDownloadHandler downloads, RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health,
-    PlanCommandHandler planning, WhatIfPlanHandler whatIf, CuratorCommandHandler curation,
-    DeclineModelsHandler declining, StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits,
+    ReplicationPlanHandler planning, WhatIfPlanHandler whatIf, CuratorCommandHandler curation,
+    DeclineRuleHandler declining, StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits,
     ConfigCommandHandler settings, NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing,
     NotificationCommandHandler notifying, PingHandler ping, DashboardCommandHandler web, FindModelHandler finding,
     LocateModelFilesHandler locating, LeaveNetworkHandler leaving, SingleCopyAcknowledgement singleCopy,

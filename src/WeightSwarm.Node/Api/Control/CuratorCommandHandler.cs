@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network curator</c> (who may add models), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CuratorCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
-    CuratorService curators, ModelProposalService proposals, NodeStore store)
+    CuratorPermissionService curators, ModelProposalService proposals, NodeStore store)
 {
     public Task<CuratorsReply> ListCuratorsAsync(CancellationToken cancellation) =>
         BuildCuratorsReplyAsync(default, cancellation);
@@ -18,11 +18,11 @@ internal sealed class CuratorCommandHandler(
     public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
     {
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-scope",
                 $"--scope has {request.Scope.Length} characters; it must be at most 256 printable characters");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
-            throw ControlException.Usage("bad-limit", "--budget must be at most 1 EiB, and --for at most 100 years");
+            throw CommandException.Usage("bad-limit", "--budget must be at most 1 EiB, and --for at most 100 years");
         await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
             cancellation);
@@ -45,7 +45,7 @@ internal sealed class CuratorCommandHandler(
     public async Task<ProposalsReply> RefuseProposalAsync(RefuseProposalRequest request, CancellationToken cancellation)
     {
         if (request.Reason.Length is 0 or > 256)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
         await proposals.RejectAsync(request.Model, request.Reason, cancellation);
         return await ListProposalsAsync(cancellation);

@@ -85,7 +85,7 @@ internal static class CuratorReplyMapper
             Note = proposal.Note,
             Refusal = proposal.RejectionReason ?? "",
         };
-        if (entry.Facts is { } facts) info.Hazards.AddRange(facts.Hazards);
+        if (entry.WeightMetadata is { } facts) info.Hazards.AddRange(facts.Hazards);
         return info;
     }
 }

@@ -27,7 +27,7 @@ internal sealed class DaemonRuntimeInfo(
         {
             Gossip = (uint)gossip.Port,
             Torrent = (uint)engine.Engine.ListenPort,
-            Http = (uint)web.Number,
+            Http = (uint)web.Loopback,
         },
         Reach = options.IsLoopbackOnly ? null : MapReach(reach.Current),
     };

@@ -16,7 +16,7 @@ internal sealed class DashboardCommandHandler(
         return Task.FromResult(new OpenWebReply
         {
             Address = link,
-            Port = (uint)port.Number,
+            Port = (uint)port.Loopback,
             RemoteAddress = access is { HasPassword: true, Url.Length: > 0 }
                 ? $"{access.Url}/{new Uri(link).Query}" : "",
             Access = access,
@@ -50,7 +50,7 @@ internal sealed class DashboardCommandHandler(
 
     private DashboardReply Describe(UserLocation? user) => new()
     {
-        Port = (uint)port.Number,
+        Port = (uint)port.Loopback,
         Listen = options.DashboardListen is { } listen ? $"{new IPEndPoint(listen.Address, port.Dashboard)}" : "",
         Url = addresses.FindDashboardUrl(user ?? new UserLocation()),
         HasPassword = credentials.Password is not null,

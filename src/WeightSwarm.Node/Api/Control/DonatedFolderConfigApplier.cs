@@ -110,7 +110,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         {
             if (isFromEnvironment && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
                 store.ConfiguredDonations.SaveVariable(
-                    path, new EnvironmentDonationSize(bytes, GetCommandedSize(path)));
+                    path, new DonateVariableQuota(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
@@ -123,14 +123,14 @@ internal sealed partial class DonatedFolderConfigApplier(
             if (ledger.Find(path)?.QuotaBytes != bytes)
             {
                 if (path.Length > 0 && !Directory.Exists(path) && !MayCreate(path))
-                    throw ControlException.Usage(
+                    throw CommandException.Usage(
                         "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
             SaveAppliedSize(path, bytes, isFromEnvironment);
             _problems.TryRemove(path, out _);
         }
-        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             if (GetProblem(path) != e.Message) LogProblem(path, e.Message);
             _problems[path] = e.Message;
@@ -141,8 +141,8 @@ internal sealed partial class DonatedFolderConfigApplier(
     private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
         if (ledger.Find(path) is { } applied)
-            store.ConfiguredDonations.Save(path, new ConfigFileDonation(applied.Id, bytes));
-        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new EnvironmentDonationSize(bytes, null));
+            store.ConfiguredDonations.Save(path, new ConfiguredFolderQuota(applied.Id, bytes));
+        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new DonateVariableQuota(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]

@@ -45,15 +45,15 @@ internal static class DonatedFolderReplyMapper
         DeadlineMs = (ulong)(status.Donation.DeadlineMs ?? 0),
     };
 
-    public static ControlException ToError(DonateResult result) => result.Outcome switch
+    public static CommandException ToError(DonateResult result) => result.Outcome switch
     {
-        DonateOutcome.NotFound => new ControlException(CommandExitCode.NotFound, "no-such-donation", result.Message),
-        DonateOutcome.BadPath => new ControlException(CommandExitCode.Usage, "bad-path", result.Message),
-        DonateOutcome.TooLargeForVolume => new ControlException(CommandExitCode.NoSpace, "too-large", result.Message),
-        DonateOutcome.SmallerThanContents => new ControlException(CommandExitCode.Refused, "too-small", result.Message),
-        DonateOutcome.NotOnVolume => new ControlException(CommandExitCode.Refused, "not-on-volume", result.Message),
-        DonateOutcome.NotWritable or DonateOutcome.Away =>
-            new ControlException(CommandExitCode.Failure, "not-writable", result.Message),
-        _ => new ControlException(CommandExitCode.Refused, "refused", result.Message),
+        DonateOutcome.NotFound => new CommandException(CommandExitCode.NotFound, "no-such-donation", result.Message),
+        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, "bad-path", result.Message),
+        DonateOutcome.TooLargeForVolume => new CommandException(CommandExitCode.NoSpace, "too-large", result.Message),
+        DonateOutcome.SmallerThanContents => new CommandException(CommandExitCode.Refused, "too-small", result.Message),
+        DonateOutcome.NotOnVolume => new CommandException(CommandExitCode.Refused, "not-on-volume", result.Message),
+        DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
+            new CommandException(CommandExitCode.Failure, "not-writable", result.Message),
+        _ => new CommandException(CommandExitCode.Refused, "refused", result.Message),
     };
 }

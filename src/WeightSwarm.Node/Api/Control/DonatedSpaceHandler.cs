@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
@@ -26,9 +25,9 @@ internal sealed class DonatedSpaceHandler(
         var sandbox = ServiceSandbox.Detect();
         var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
         if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
-            throw ControlException.NotWritable(notPersistent);
+            throw CommandException.NotWritable(notPersistent);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
                 "cannot be used with --deadline");
 
@@ -49,10 +48,10 @@ internal sealed class DonatedSpaceHandler(
             return reply;
         }
         // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
-        var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.Overlaps
+        var isKnown = result.Outcome is DonateOutcome.Unavailable or DonateOutcome.Overlaps
             or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
-            throw ControlException.NotWritable(notWritable);
+            throw CommandException.NotWritable(notWritable);
         throw DonatedFolderReplyMapper.ToError(result);
     }
 
@@ -96,7 +95,7 @@ internal sealed class DonatedSpaceHandler(
     private long ComputeShareBytes(DonateRequest request)
     {
         if (request.Share > FullShare)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-share",
                 $"cannot donate {request.Share / 100}.{request.Share % 100:00} % of the free space: use at most 100 %");
         var free = ledger.GetMaxQuota(request.Path);
@@ -112,9 +111,9 @@ internal sealed class DonatedSpaceHandler(
         // A folder that the sandbox hides seems to have no space.
         if (Path.IsPathRooted(request.Path) && ledger.Find(request.Path) is null
             && ServiceSandbox.Detect().ExplainNotWritable(request.Path) is { } notWritable)
-            throw ControlException.NotWritable(notWritable);
+            throw CommandException.NotWritable(notWritable);
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NoSpace, "no-room",
             $"nothing can be donated in {folder}: all free space on its volume is " +
             "reserved or already donated. Free some space there, or choose another disk");
@@ -147,7 +146,7 @@ internal sealed class DonatedSpaceHandler(
         reply.Trash.AddRange(donations.Trash);
         var isFounder = network.IsFounder;
         reply.Advice.AddRange(
-            StuckDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now));
+            StalledNodeDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now));
         return reply;
     }
 
@@ -164,7 +163,7 @@ internal sealed class DonatedSpaceHandler(
     private long? ComputeDeadline(ulong seconds)
     {
         if (seconds > MaxDeadlineS)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-deadline", $"a deadline of {seconds} seconds exceeds the limit of ten years");
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }

@@ -22,7 +22,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
-            throw ControlException.Usage("bad-find", "give either a search text or the SHA-256 of a file");
+            throw CommandException.Usage("bad-find", "give either a search text or the SHA-256 of a file");
         var swarm = await inbox.GetSnapshotAsync(cancellation);
         var index = GetIndex(ModelLookup.RequireModels(swarm));
         var named = index.Find(request.Text, out var by);
@@ -56,12 +56,12 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     private static string StripHashPrefix(string text) =>
         text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
 
-    private static ControlException CreateNotFoundError(FindRequest request, ImmutableArray<Entry> entries, int unread)
+    private static CommandException CreateNotFoundError(FindRequest request, ImmutableArray<Entry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
         var more = unread == 0
             ? "" : $"the file lists of {unread} {(unread == 1 ? "model" : "models")} are currently unavailable; ";
-        return new ControlException(
+        return new CommandException(
             CommandExitCode.NotFound, "not-found",
             $"no node in this network has {what}, as far as this node knows; {more}"
                 + NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(request.Text, entries))

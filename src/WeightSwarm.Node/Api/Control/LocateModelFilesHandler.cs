@@ -32,8 +32,8 @@ internal sealed class LocateModelFilesHandler(
         reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
-        reply.Architecture = entry.Facts?.Architecture ?? "";
-        var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
+        reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
+        var content = replica.GetContent(entry.ModelId) ?? throw new CommandException(
             CommandExitCode.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");

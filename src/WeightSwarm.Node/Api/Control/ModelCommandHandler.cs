@@ -47,9 +47,9 @@ internal sealed class ModelCommandHandler(
     private static AddModelRequest ToAddModelRequest(AddRequest request, UnixUser caller)
     {
         if (!Path.IsPathRooted(request.Path))
-            throw ControlException.Usage("bad-path", $"{request.Path} is not an absolute path");
+            throw CommandException.Usage("bad-path", $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
-            throw ControlException.NotReadable(reason);
+            throw CommandException.NotReadable(reason);
         return new AddModelRequest(
             request.Path, request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
             request.Origin)
@@ -73,7 +73,7 @@ internal sealed class ModelCommandHandler(
             .FindAsync(request.Model, [], cancellation);
         var (model, holders, report) = await inbox.QueryAsync(
             core => (
-                ModelReplyMapper.Describe(core, entry, table), ModelSourcePeerFinder.GetHolders(core, entry.ModelId),
+                ModelReplyMapper.Describe(core, entry, table), ModelSourceFinder.GetHolders(core, entry.ModelId),
                 ModelReportSnapshot.FromCore(core, entry.ModelId)),
             cancellation);
         var reply = new ShowReply { Model = model };
@@ -84,7 +84,7 @@ internal sealed class ModelCommandHandler(
         reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
-                ? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem)
+                ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
                 : reply;
         reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
         var hints = await links.GetHintsAsync(content, cancellation);
@@ -104,7 +104,7 @@ internal sealed class ModelCommandHandler(
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
-        var related = model.Entry.Facts?.Related;
+        var related = model.Entry.WeightMetadata?.Related;
         reply.Needed.AddRange(
             new ModelDependencyMapper(report.View, report.Proposals, jobs.Fetching, clock.Now, related).Map(related));
     }

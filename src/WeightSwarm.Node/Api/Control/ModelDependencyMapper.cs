@@ -54,7 +54,7 @@ internal sealed class ModelDependencyMapper
     });
 
     private static IEnumerable<RequiredModel> GetNeeded(RelatedModels? related) =>
-        related is null ? [] : related.Needed;
+        related is null ? [] : related.Required;
 
     private void Set(string model, string state)
     {

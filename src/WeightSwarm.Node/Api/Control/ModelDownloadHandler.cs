@@ -128,7 +128,7 @@ internal sealed class ModelDownloadHandler(
     }
 
     private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, Entry entry) =>
-        IgnoredAddOptionNotes.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
+        IgnoredOptionNotes.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
 
     private AddResult BuildPreservedResult(SwarmCore core, AddRequest request, Entry entry, IEnumerable<string> notes)
     {
@@ -139,11 +139,11 @@ internal sealed class ModelDownloadHandler(
             Existing = true,
             Preserved = true,
             Held = isHeld,
-            Holders = (uint)(ModelSourcePeerFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
+            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
             Facts = ModelMetadataReplyMapper.Map(entry, []),
         };
         result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);
-        var related = entry.Facts?.Related;
+        var related = entry.WeightMetadata?.Related;
         result.Needed.AddRange(new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related));
         return result;
     }

@@ -21,7 +21,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
     /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
     /// </summary>
-    /// <exception cref="ControlException">No model or several match, or a file list is unavailable.</exception>
+    /// <exception cref="CommandException">No model or several match, or a file list is unavailable.</exception>
     public async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
         string name, IEnumerable<string> patterns, CancellationToken cancellation)
     {
@@ -75,7 +75,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// Returns the first model revision that has the requested quantisation, or a matching file for every glob. Globs
     /// that match nothing in any revision are ignored.
     /// </summary>
-    /// <exception cref="ControlException">Nothing matches, no single revision has all the matches, or a file list is
+    /// <exception cref="CommandException">Nothing matches, no single revision has all the matches, or a file list is
     /// unavailable.</exception>
     internal static async Task<(ImmutableArray<Entry> Entries, ILookup<Hash256, string> Paths)> FindRevisionAsync(
         string name, List<ImmutableArray<Entry>> revisions, string tag, ImmutableArray<FileGlob> globs,
@@ -89,7 +89,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
             var matched = globs.Where(glob => all.Exists(path => glob.Matches(path))).ToArray();
             if (tag.Length > 0 ? !GgufQuantisationSelector.Select(all, tag).IsEmpty : matched.Length == globs.Length)
                 return (entries, paths);
-            if (problem.Length > 0) throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem);
+            if (problem.Length > 0) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
             if (tag.Length == 0 && matched.Length > 0) partial.Add((entries, paths, matched));
         }
 
@@ -150,7 +150,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
         return (files.ToLookup(file => file.Model, file => file.Path), reason);
     }
 
-    private static ControlException CreateNoFileError(Entry entry, string tag, ImmutableArray<FileGlob> globs) => new(
+    private static CommandException CreateNoFileError(Entry entry, string tag, ImmutableArray<FileGlob> globs) => new(
         CommandExitCode.NotFound, "no-such-file",
         (tag.Length > 0 ? $"the catalogue has no tag or quantisation '{tag}' of {entry.Model}"
             : $"no file of {entry.Model} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}")

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
+    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, RestoreCheckStore drills,
     DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
 {
     private const string Basis =
@@ -44,7 +44,7 @@ internal sealed class ModelHealthHandler(
     {
         var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, name);
         var state = await inbox.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
-        return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
+        return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are " +
             $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
@@ -53,7 +53,7 @@ internal sealed class ModelHealthHandler(
 
     /// <summary>Checks for network problems that explain poor model health. A check that passes yields null.</summary>
     private IEnumerable<Diagnostic?> FindCauses(
-        HealthReply reply, HolderReachability? reach, Hash256? only, bool isFounder, string portAdvice)
+        HealthReply reply, PeerReachability? reach, Hash256? only, bool isFounder, string portAdvice)
     {
         var now = clock.Now;
         if (reply.CutOff || reach?.View.Nodes.Count <= 1 && portAdvice.Length > 0)
@@ -84,9 +84,10 @@ internal sealed class ModelHealthHandler(
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = new ModelDependencyMapper(
-            view, report.Proposals, jobs.Fetching, now, requested.Watched.Select(model => model.Entry.Facts?.Related));
+            view, report.Proposals, jobs.Fetching, now,
+            requested.Watched.Select(model => model.Entry.WeightMetadata?.Related));
         var next = new NextReplicaTimeEstimator(view, now);
-        var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
+        var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var health in HealthReport.FromView(requested, now).Models)
         {
             var model = view.Find(health.Entry.ModelId)!;
@@ -102,7 +103,7 @@ internal sealed class ModelHealthHandler(
             if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
                 && next.Estimate(model) is { } copy)
                 info.NextCopy = Map(copy, now);
-            info.Needed.AddRange(needed.Map(model.Entry.Facts?.Related));
+            info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
             if (loss is not null) info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
                 ? RestoreHandler.MapTestRestore(drill) : null;

@@ -81,7 +81,7 @@ internal static class ModelLookup
     {
         if (found.Length == 1) return found[0];
         if (found.IsEmpty)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
@@ -89,10 +89,10 @@ internal static class ModelLookup
         throw CreateAmbiguousError(name, found);
     }
 
-    public static ControlException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
+    public static CommandException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
-        return new ControlException(
+        return new CommandException(
             CommandExitCode.Usage, "ambiguous",
             $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
@@ -102,7 +102,7 @@ internal static class ModelLookup
     {
         if (swarm is null) throw SwarmCoreWorkQueue.NoNetwork();
         if (swarm.View is not null) return GetModels(swarm);
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");

@@ -6,14 +6,14 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Maps the metadata read from a model's weight files to control API replies.</summary>
 internal static class ModelMetadataReplyMapper
 {
-    public static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.Facts, facts.MissingShards);
+    public static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.WeightMetadata, facts.MissingShards);
 
     /// <summary>
     /// Maps the model metadata in a catalogue entry; null if the model was never inspected. Missing weight shards are
     /// inferred from the other file names.
     /// </summary>
     public static ModelFactsInfo? Map(Core.Content.Models.Entry entry, IEnumerable<string> paths) =>
-        entry.Facts is { } facts
+        entry.WeightMetadata is { } facts
         ? Map(facts, WeightShardFileInventory.FromPaths(
             paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing
             .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
@@ -22,7 +22,7 @@ internal static class ModelMetadataReplyMapper
     /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
     public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry)
     {
-        if (entry.Facts is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;
+        if (entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;
         var missing = new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent) };
         missing.Paths.AddRange(facts.Missing);
         return missing;
@@ -46,7 +46,7 @@ internal static class ModelMetadataReplyMapper
         }));
         info.MissingShards.AddRange(missing);
         info.Hazards.AddRange(facts.Hazards);
-        info.MadeFrom.AddRange(facts.Related.MadeFrom);
+        info.MadeFrom.AddRange(facts.Related.DerivedFrom);
         return info;
     }
 }

@@ -38,11 +38,11 @@ internal static class ModelReplyMapper
         _ => "withdrawn",
     };
 
-    public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
+    public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Completeness switch
     {
-        Core.Content.Models.GitCommitFileCoverage.Commit => "commit",
-        Core.Content.Models.GitCommitFileCoverage.Selection => "selection",
-        Core.Content.Models.GitCommitFileCoverage.Unconfirmed => "unconfirmed",
+        Core.Content.Models.CommitCompleteness.Commit => "commit",
+        Core.Content.Models.CommitCompleteness.Selection => "selection",
+        Core.Content.Models.CommitCompleteness.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
         _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
             ? "selection" : "",

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// without blocking the event loop.
 /// </summary>
 internal sealed record ModelReportSnapshot(
-    SwarmSnapshot Swarm, HolderReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals)
+    SwarmSnapshot Swarm, PeerReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals)
 {
     public SwarmView View => Reach.View;
 
@@ -19,6 +19,6 @@ internal sealed record ModelReportSnapshot(
     /// null without a network or its rules.
     /// </summary>
     public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model) =>
-        HolderReachability.FromCore(core) is { } reach
+        PeerReachability.FromCore(core) is { } reach
             ? new ModelReportSnapshot(core!.Snapshot, reach, new AuditSnapshot(core, model), core.Proposals) : null;
 }

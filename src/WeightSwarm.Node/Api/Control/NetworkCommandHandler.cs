@@ -19,7 +19,7 @@ internal sealed class NetworkCommandHandler(
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
         if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
-            throw ControlException.Usage("bad-name",
+            throw CommandException.Usage("bad-name",
                 $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
         return await ShowNewNetworkAsync(cancellation);
@@ -41,7 +41,7 @@ internal sealed class NetworkCommandHandler(
         var before = await rules.SetPolicyAsync(
             policy => Apply(request.Copies, request.Domains, policy) with
             {
-                MakesRoom = request.HasMakeRoom ? request.MakeRoom : policy.MakesRoom,
+                RebalancesWhenFull = request.HasMakeRoom ? request.MakeRoom : policy.RebalancesWhenFull,
             },
             cancellation);
         var reply = await ShowNetworkAsync(cancellation);
@@ -104,16 +104,16 @@ internal sealed class NetworkCommandHandler(
     private static Policy Apply(CreateNetworkRequest request, Policy defaults)
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
-            ?? throw ControlException.Usage("bad-pace", $"--pace must be real or drill, not '{request.Pace}'");
+            ?? throw CommandException.Usage("bad-pace", $"--pace must be real or drill, not '{request.Pace}'");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
-            throw ControlException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
+            throw CommandException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
         return Apply(request.Copies, request.Domains, defaults) with
         {
             Timings = timings,
             SliceBytes = slice,
             IsPrivate = defaults.IsPrivate || request.Private,
-            MakesRoom = !request.FromCurrent || defaults.MakesRoom,
+            RebalancesWhenFull = !request.FromCurrent || defaults.RebalancesWhenFull,
         };
     }
 
@@ -125,12 +125,12 @@ internal sealed class NetworkCommandHandler(
             "" => policy.Domains,
             "subnet" => FailureDomainRule.Subnet,
             "node" => FailureDomainRule.Node,
-            _ => throw ControlException.Usage("bad-domains", $"--domains must be subnet or node, not '{domains}'"),
+            _ => throw CommandException.Usage("bad-domains", $"--domains must be subnet or node, not '{domains}'"),
         },
     };
 
     private static int CheckCopies(uint copies) => copies <= 64
-        ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
+        ? (int)copies : throw CommandException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
     private static string DescribeSurplusDeletion(long settleMs) =>
         $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and may keep " +
@@ -168,7 +168,7 @@ internal sealed class NetworkCommandHandler(
         info.Domains = charter.Policy.Domains == FailureDomainRule.Node ? "node" : "subnet";
         info.SliceBytes = (ulong)charter.Policy.SliceBytes;
         info.Private = charter.Policy.IsPrivate;
-        info.MakeRoom = charter.Policy.MakesRoom;
+        info.MakeRoom = charter.Policy.RebalancesWhenFull;
         return info;
     }
 

@@ -56,17 +56,17 @@ internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store
     {
         var country = text.Trim().ToUpperInvariant();
         return country.Length == 0 || RecordBodyCodec.IsCountry(country) ? country
-            : throw ControlException.Usage("bad-label", "--country takes a two-letter ISO 3166-1 code, such as DE");
+            : throw CommandException.Usage("bad-label", "--country takes a two-letter ISO 3166-1 code, such as DE");
     }
 
     private static string ReadLabel(string text, string name)
     {
         var label = text.Trim();
         if (label.Length > MaxLabelLength)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-label", $"--{name} has {label.Length} characters; at most {MaxLabelLength} are accepted");
         if (label.Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) is UnicodeCategory.Format))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-label", $"--{name} contains unprintable characters; remove them");
         return label;
     }

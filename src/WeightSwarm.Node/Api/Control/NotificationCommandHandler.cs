@@ -18,24 +18,24 @@ internal sealed class NotificationCommandHandler(
     /// <summary>Adds a recipient. <paramref name="user"/> is the caller's Unix user id; null if unknown.</summary>
     public ReceiversReply Add(AddReceiverRequest request, uint? user)
     {
-        var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
+        var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw CommandException.Usage(
             "bad-receiver",
             $"cannot send notifications to '{UrlPasswordRedactor.Mask(request.Address)}': give a mail address, a " +
             "webhook that starts with https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
         if (receiver.Kind == NotificationChannel.Command && user is not 0 && user != FileOwner.CurrentUserId)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "not-permitted",
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
-        if (sender.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
-        var existing = store.Notices.ListReceivers().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
+        if (sender.GetFault(receiver) is { } fault) throw CommandException.Usage("bad-receiver", fault);
+        var existing = store.Notifications.ListRecipients().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
         if (existing[false].Count() >= MaxReceivers)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "too-many-receivers",
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
-        store.Notices.Add(receiver);
+        store.Notifications.Add(receiver);
         // A new password replaces the old one, since the two would be listed alike.
         foreach (var old in existing[true].Where(r => r.Address != receiver.Address)) Remove(old);
         return Show();
@@ -45,7 +45,7 @@ internal sealed class NotificationCommandHandler(
     {
         var receiver = Find(request.Address);
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "is-configured",
                 $"{receiver.MaskedAddress} comes from the configuration: remove it there; `weightswarm config` " +
                 "shows where it is defined");
@@ -73,7 +73,7 @@ internal sealed class NotificationCommandHandler(
 
     private void Remove(NotificationRecipient receiver)
     {
-        store.Notices.Remove(receiver.Address);
+        store.Notifications.Remove(receiver.Address);
         deliveries.Forget(receiver.Address);
     }
 
@@ -84,7 +84,7 @@ internal sealed class NotificationCommandHandler(
         if (found.Count == 0) found = [.. all.Where(receiver => receiver.MaskedAddress == text).Take(1)];
         if (found.Count == 0)
             found = [.. all.Where(r => r.MaskedAddress.Contains(text, StringComparison.OrdinalIgnoreCase))];
-        return found.Count == 1 ? found[0] : throw new ControlException(
+        return found.Count == 1 ? found[0] : throw new CommandException(
             CommandExitCode.NotFound, "no-such-receiver",
             $"{(found.Count == 0 ? "no" : "more than one")} recipient matches " +
             $"'{UrlPasswordRedactor.Mask(text)}': `weightswarm notify` lists the addresses");
@@ -101,7 +101,7 @@ internal sealed class NotificationCommandHandler(
         },
         ForLife = receiver.IsHeartbeat,
         IsConfigured = receivers.GetConfigured().Any(r => r.Address == receiver.Address),
-        ToldMs = (ulong)store.Notices.GetHistory(receiver.Address).SentMs,
+        ToldMs = (ulong)store.Notifications.GetHistory(receiver.Address).SentMs,
         Problem = deliveries.FindFailure(receiver.Address)?.Problem ?? "",
     };
 

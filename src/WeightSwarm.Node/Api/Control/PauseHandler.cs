@@ -9,14 +9,14 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
 internal sealed class PauseHandler(
-    ManualPauseCondition owner, WorkPauseGate gate, TransferPauseLoop loop, SwarmCoreWorkQueue inbox, Clock clock)
+    ManualPauseCondition owner, WorkPauseGate gate, PauseConditionMonitor loop, SwarmCoreWorkQueue inbox, Clock clock)
 {
     private const ulong MaxSeconds = 366 * 86_400;
 
     public Task<PauseReply> PauseAsync(PauseRequest request, CancellationToken cancellation)
     {
         if (request.Seconds > MaxSeconds)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-duration",
                 "a timed pause can last at most 366 days; without a duration it lasts until `weightswarm resume`");
         long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;

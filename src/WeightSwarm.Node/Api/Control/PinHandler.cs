@@ -21,7 +21,7 @@ internal sealed class PinHandler(
     private readonly Lock _lock = new();
 
     /// <summary>Pins the requested model, if any, and lists the pinned models.</summary>
-    /// <exception cref="ControlException">The model is unknown, is declined by this node, or does not fit.</exception>
+    /// <exception cref="CommandException">The model is unknown, is declined by this node, or does not fit.</exception>
     public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
     {
         if (request.Model.Length == 0) return await ListAsync(changed: null, cancellation);
@@ -32,7 +32,7 @@ internal sealed class PinHandler(
     }
 
     /// <summary>Unpins a model, which deletes nothing, and lists the pinned models.</summary>
-    /// <exception cref="ControlException">The model is unknown.</exception>
+    /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
         var entry = await inbox.QueryAsync(
@@ -83,13 +83,13 @@ internal sealed class PinHandler(
             throw CreateError("in-place", entry, "your own folder has only some of its parts, and this node " +
                 $"never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
                 "copy, and add that instead");
-        freeBytes += core.GetCacheRoom(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
+        freeBytes += core.GetCacheSpace(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core)
             .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
-        return missing <= available ? entry : throw new ControlException(
+        return missing <= available ? entry : throw new CommandException(
             CommandExitCode.NoSpace, "no-room",
             $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and donated folders have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
@@ -111,6 +111,6 @@ internal sealed class PinHandler(
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
-    private static ControlException CreateError(string code, Entry entry, string reason) =>
+    private static CommandException CreateError(string code, Entry entry, string reason) =>
         new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
 }

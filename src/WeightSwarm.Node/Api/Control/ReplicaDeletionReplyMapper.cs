@@ -29,7 +29,7 @@ internal static class ReplicaDeletionReplyMapper
     /// </summary>
     public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
         from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
-        let blocked = replica.BlockedRelease
+        let blocked = replica.BlockedDeletion
         where blocked is not null
         let remedy = "not in the catalogue, and may be the last copy; to delete it anyway: "
             + $"`weightswarm unshare {replica.Entry.ModelId.ToString()[..12]} --now`"

@@ -13,18 +13,18 @@ public static class RestoreFromDisksHandler
     /// returns the missing byte ranges, and the result names only the model and folder. Accesses the folder with the
     /// permissions of <c>user</c>, unless that is null.
     /// </summary>
-    /// <exception cref="ControlException">The request cannot be carried out.</exception>
+    /// <exception cref="CommandException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
     public static async Task<(RestoreResult Result, IReadOnlyList<MissingFileRange> Missing)> RunAsync(
         RestoreRequest request, IReadOnlyList<string> disks, UnixUser? user,
         Action<Export.Restore.RestoreProgress> report, Action<string> warn, CancellationToken cancellation)
     {
         if (!Path.IsPathRooted(request.Folder))
-            throw ControlException.Usage("bad-path", $"the folder '{request.Folder}' is not an absolute path");
+            throw CommandException.Usage("bad-path", $"the folder '{request.Folder}' is not an absolute path");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
         var model = ModelReplyMapper.Map(null, restorer.Entry);
-        using var rights = FileUserImpersonation.Become(user);
+        using var rights = UnixUserImpersonation.Become(user);
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
@@ -42,7 +42,7 @@ public static class RestoreFromDisksHandler
         }
         catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
                 $"the volume of {request.Folder} is full; free some space and run the same command to resume");
         }
@@ -50,6 +50,6 @@ public static class RestoreFromDisksHandler
 
     private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
         ? new FileGlob(pattern)
-        : throw ControlException.Usage(
+        : throw CommandException.Usage(
             "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

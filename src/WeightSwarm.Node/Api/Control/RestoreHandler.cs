@@ -81,7 +81,7 @@ internal sealed class RestoreHandler(
         {
             var bits = requests.Current.Pieces.ToByteArray();
             if (bits.Length != (entry.Pieces + 7) / 8)
-                throw ControlException.Usage(
+                throw CommandException.Usage(
                     "bad-pieces",
                     $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
             var wanted = new BitArray(bits);
@@ -95,10 +95,10 @@ internal sealed class RestoreHandler(
     private static void CheckRestore(RestoreRequest request)
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-drill", "--drill restores a complete model, so it cannot be combined with --verify or --files");
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
-            throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
+            throw CommandException.Usage("bad-path", $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
         CheckGlobs(request.Files);
     }
@@ -106,10 +106,10 @@ internal sealed class RestoreHandler(
     private static void CheckGlobs(RepeatedField<string> globs)
     {
         if (globs.Count > MaxGlobs)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "too-many-globs", $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
         if (globs.FirstOrDefault(g => g.Length is 0 or > ModelPath.MaxPathBytes) is { } bad)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {bad.Length}");
     }
 
@@ -117,9 +117,9 @@ internal sealed class RestoreHandler(
     {
         var sandbox = ServiceSandbox.Detect();
         if (!isReadOnly && sandbox.ExplainNotWritable(folder) is { } notWritable)
-            throw ControlException.NotWritable(notWritable);
+            throw CommandException.NotWritable(notWritable);
         if (isReadOnly && sandbox.ExplainNotReadable(folder) is { } notReadable)
-            throw ControlException.NotReadable(notReadable);
+            throw CommandException.NotReadable(notReadable);
     }
 
     private async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
@@ -189,7 +189,7 @@ internal sealed class RestoreHandler(
         };
     }
 
-    internal static DrillInfo MapTestRestore(TestRestoreRecord record) => new()
+    internal static DrillInfo MapTestRestore(RestoreCheckResult record) => new()
     {
         AtMs = (ulong)record.AtMs,
         Milliseconds = (ulong)record.TookMs,

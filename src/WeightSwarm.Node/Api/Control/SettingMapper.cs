@@ -14,7 +14,7 @@ public static class SettingMapper
             if (setting.IsRepeated)
                 reply.Settings.AddRange(settings.Values.Where(value => value.Setting == setting).Select(Map));
             else reply.Settings.Add(Map(settings.GetValue(setting)));
-        reply.Faults.AddRange(settings.Faults.Select(Map));
+        reply.Faults.AddRange(settings.Errors.Select(Map));
         return reply;
     }
 

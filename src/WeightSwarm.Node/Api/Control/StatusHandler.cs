@@ -40,7 +40,7 @@ internal sealed class StatusHandler(
             AddCounts(reply, view, swarm.Held);
             AddLastReplicaCounts(reply, view, swarm.Held, clock.Now);
         }
-        if (reply.Reach is not null && await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach)
+        if (reply.Reach is not null && await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is { } reach)
         {
             reply.Reach.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
             reply.Reach.RelayAvailable = reach.IsRelayAvailable;

@@ -15,8 +15,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class StopSharingHandler(
-    SwarmCoreWorkQueue inbox, DeclineRuleService rules, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
-    DonationLedger ledger, PinHandler pins)
+    SwarmCoreWorkQueue inbox, ModelDeclineRuleService rules, NodeStore store, StateFolder state,
+    ReplicaWorkQueue replica, DonationLedger ledger, PinHandler pins)
 {
     /// <summary>The reason stored in the decline rule that <c>unshare</c> adds. Rules are found by this text.</summary>
     public const string Reason = "not shared any more";
@@ -35,7 +35,7 @@ internal sealed class StopSharingHandler(
         if (request.Preview) return reply;
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, listing);
-        reply.RuleCoversName = reply.Rule < NoLongerSharedModelStore.FirstLocalRule;
+        reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
         pins.Set(entry.ModelId, isPinned: false);
         await replica.UnshareAsync(entry.ModelId, deletes);
         if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
@@ -85,7 +85,7 @@ internal sealed class StopSharingHandler(
         var size = ((uint)slices.Count, (ulong)slices.Sum(entry.GetSliceBytes));
         if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
         else (reply.SlicesLeft, reply.BytesLeft) = size;
-        if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.Shares(entry)
+        if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.CanSeed(entry)
             && view?.Find(entry.ModelId) is { IsWatched: true } model)
         {
             var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
@@ -100,8 +100,8 @@ internal sealed class StopSharingHandler(
     /// </summary>
     private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>
-            store.Models.Marks.Has(local.Key, ModelFolderFlag.Scan)
-            || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
+            store.Models.Flags.Has(local.Key, ModelFolderFlag.Scan)
+            || !store.Models.Flags.GetPartial(local.Key).IsEmpty)
         || ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away)
             .Select(status => DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId))
             .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
@@ -116,7 +116,7 @@ internal sealed class StopSharingHandler(
     private static int CountOtherCopies(SwarmView view, ModelReplicationSnapshot model, int slice) =>
         model.Holders.Count(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice)
-        && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)
+        && !holder.Unavailable.Contains(slice) && !holder.Releasing.Contains(slice)
         && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
         && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

@@ -30,7 +30,7 @@ public sealed class StreamingRestoreClient
             : (null, "the daemon sent an invalid catalogue entry");
         (_call, _offer) = (call, offer);
         _selection = RestoreFileSelection.Create(
-            content ?? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem),
+            content ?? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem),
             [.. offer.Files.Select(pattern => new FileGlob(pattern))]);
     }
 
@@ -43,7 +43,7 @@ public sealed class StreamingRestoreClient
 
     /// <summary>Gets a model's metadata on a new call, which must stay open for <see cref="RunAsync"/>.</summary>
     /// <exception cref="RpcException">The daemon cannot find the model, or is too old for this call.</exception>
-    /// <exception cref="ControlException">No file matches.</exception>
+    /// <exception cref="CommandException">No file matches.</exception>
     public static async Task<StreamingRestoreClient> OpenAsync(
         AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,
         CancellationToken cancellation)
@@ -63,7 +63,7 @@ public sealed class StreamingRestoreClient
     }
 
     /// <summary>Restores the model into the request's folder, or verifies that folder.</summary>
-    /// <exception cref="ControlException">A file is in the way, or the volume is full or faulty.</exception>
+    /// <exception cref="CommandException">A file is in the way, or the volume is full or faulty.</exception>
     /// <exception cref="RpcException">The daemon cannot get all the data.</exception>
     public async Task<RestoreResult> RunAsync(
         RestoreRequest request, TimeProvider time, Action<RestoreProgress> report, CancellationToken cancellation)
@@ -102,7 +102,7 @@ public sealed class StreamingRestoreClient
         CommitProofResult? CheckProof(IEnumerable<ManifestFile> files) =>
             _selection.Content.Entry.ProofHash is null ? null
             : _offer.Proof.IsEmpty ? _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
-                : CommitProofResult.Miss(_offer.ProofProblem)
+                : CommitProofResult.CreateUnavailable(_offer.ProofProblem)
             : CommitProofProvider.CheckFiles(
                 _offer.Proof.ToByteArray(), _selection.Content, files, folder, cancellation);
     }

@@ -17,7 +17,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmCoreWorkQue
     public async Task<TorrentSourceHints> GetHintsAsync(ValidatedModelMetadata content, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
+            core => ModelSourceFinder.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
         var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
         return new TorrentSourceHints

@@ -28,7 +28,7 @@ internal sealed class VerifyHandler(
         var unreadable = table.Unavailable.Values.SelectMany(folders => folders)
             .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
         if (only is not null && models.Count + unreadable.Count == 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "not-held",
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
                 $"{ShellQuoting.Quote(request.Model)}` lists its holders");

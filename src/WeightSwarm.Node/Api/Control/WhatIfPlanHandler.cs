@@ -12,7 +12,7 @@ internal sealed class WhatIfPlanHandler(SwarmCoreWorkQueue inbox, Clock clock)
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
     {
         var question = Core.Replication.Planning.Forecasts.WhatIfScenario.Parse(request.Question)
-            ?? throw ControlException.Usage(
+            ?? throw CommandException.Usage(
             "bad-what-if",
             $"'{request.Question}' is not a supported scenario: use " +
             $"{Core.Replication.Planning.Forecasts.WhatIfScenario.Forms}");

@@ -19,7 +19,8 @@ namespace WeightSwarm.Node.Api.Dashboard;
 internal sealed class DashboardActions(
     PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner testRestore,
     AddModelActions adding, AddModelPage addPage, DonationActions donations, DonatePage donatePage,
-    BandwidthLimitActions limits, LimitsPage limitsPage, ModelActions models, SingleCopyAcknowledgement singleCopy)
+    BandwidthLimitActions limits, LimitsPage limitsPage, PinAndRemoveActions models,
+    SingleCopyAcknowledgement singleCopy)
     : IHttpRouteProvider
 {
     private delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);

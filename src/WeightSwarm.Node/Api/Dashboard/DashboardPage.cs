@@ -12,7 +12,7 @@ internal sealed record DashboardPage(string Title, Html Main)
     public int RefreshSeconds { get; init; } = 5;
 
     /// <summary>An error, shown above the content if there is any. It determines the HTTP status.</summary>
-    public ControlException? Problem { get; init; }
+    public CommandException? Problem { get; init; }
 
     /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
@@ -20,7 +20,7 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether to show the sign-out button, which is for users who are signed in remotely.</summary>
     public bool CanSignOut { get; init; }
 
-    public static DashboardPage FromError(ControlException error, bool isOwner) =>
+    public static DashboardPage FromError(CommandException error, bool isOwner) =>
         new("Error", Html.None) { Problem = error, IsOwner = isOwner };
 
     /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>

@@ -12,14 +12,14 @@ internal static class DashboardPageSender
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    /// <summary>Renders and sends a page, or an error page on a <see cref="ControlException"/>.</summary>
+    /// <summary>Renders and sends a page, or an error page on a <see cref="CommandException"/>.</summary>
     public static async Task SendAsync(HttpContext context, Func<CancellationToken, Task<DashboardPage>> page)
     {
         try
         {
             await SendAsync(context, await page(context.RequestAborted));
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             await SendErrorAsync(context, e);
         }
@@ -40,7 +40,7 @@ internal static class DashboardPageSender
             context.Response.StatusCode = StatusCodes.Status303SeeOther;
             context.Response.Headers.Location = $"{context.Request.PathBase}{result.Location}";
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             await SendErrorAsync(context, e);
         }
@@ -91,6 +91,6 @@ internal static class DashboardPageSender
         },
         page);
 
-    private static Task SendErrorAsync(HttpContext context, ControlException reason) =>
+    private static Task SendErrorAsync(HttpContext context, CommandException reason) =>
         SendAsync(context, DashboardPage.FromError(reason, isOwner: false));
 }

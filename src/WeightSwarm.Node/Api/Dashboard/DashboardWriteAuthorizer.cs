@@ -28,11 +28,11 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator auth) : IH
     public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
         ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
 
-    private ControlException? FindError(HttpRequest request) =>
+    private CommandException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
-        : !IsOwnForm(request) ? new ControlException(CommandExitCode.Refused, "not-this-page",
+        : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, "not-this-page",
             "the request did not come from this dashboard: make changes with its own buttons")
-        : !auth.IsOwner(request) ? new ControlException(CommandExitCode.Refused, "not-let-in",
+        : !auth.IsOwner(request) ? new CommandException(CommandExitCode.Refused, "not-let-in",
             "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
         : null;
 }

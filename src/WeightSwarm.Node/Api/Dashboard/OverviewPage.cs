@@ -28,7 +28,7 @@ internal sealed class OverviewPage(
             : await health.ReadAsync(new HealthRequest(), cancellation);
         return new OverviewPageData(node, models, clock.Time.GetLocalNow())
         {
-            Given = await traffic.GetTotalUploadAsync(cancellation),
+            Uploaded = await traffic.GetTotalUploadAsync(cancellation),
             Jobs = estimator.Estimate((await downloads.ListAsync()).Jobs),
             IsTestRestoreRunning = testRestore.IsRunning,
         };
@@ -55,7 +55,7 @@ internal sealed class OverviewPage(
                 </div>
                 {StoredModelsSection.Render(held, controls, now)}
                 <div class="cards" id="reports">
-                {ContributionSection.Render(node, data.Given, now)}
+                {NodeContributionSection.Render(node, data.Uploaded, now)}
                 {NetworkStatusSection.Render(node, controls)}
                 {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
                 </div>

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, DateTimeOffset Now)
 {
     /// <summary>The total amount that this node has uploaded to peers.</summary>
-    public UploadTotal Given { get; init; } = new(0, 0);
+    public UploadTotal Uploaded { get; init; } = new(0, 0);
 
     public IReadOnlyList<JobWithTransferRate> Jobs { get; init; } = [];
 

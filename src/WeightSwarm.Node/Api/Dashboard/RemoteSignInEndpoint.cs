@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// open</c>. Until then, they get only the sign-in page and the static assets.
 /// </summary>
 internal sealed partial class RemoteSignInEndpoint(
-    DashboardSessions sessions, DashboardAuthenticator links, SignInThrottle throttle, LocalNetwork network,
+    DashboardSessions sessions, DashboardAuthenticator links, SignInThrottle throttle, LanAddressClassifier network,
     ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn, IDisposable
 {
     // Hashing must not take more than one processor from transfers.
@@ -117,7 +117,8 @@ internal sealed partial class RemoteSignInEndpoint(
                 + "X-Forwarded-For and X-Forwarded-Proto headers.";
     }
 
-    private static IPAddress GetClient(HttpContext context) => LocalNetwork.Unmap(context.Connection.RemoteIpAddress!);
+    private static IPAddress GetClient(HttpContext context) =>
+        LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
 
     private IPAddress GetClientKey(HttpContext context) => network.GetClientKey(GetClient(context));
 

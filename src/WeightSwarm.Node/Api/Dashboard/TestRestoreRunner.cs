@@ -19,7 +19,7 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
     public bool IsRunning => !_running.IsCompleted;
 
     /// <summary>Starts a test restore of a random model, unless one is running. Does not wait for the result.</summary>
-    /// <exception cref="ControlException">The restore could not be started.</exception>
+    /// <exception cref="CommandException">The restore could not be started.</exception>
     public async Task StartAsync()
     {
         var request = new RestoreRequest { Drill = true };

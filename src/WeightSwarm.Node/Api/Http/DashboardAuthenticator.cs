@@ -32,11 +32,11 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     private readonly Lock _lock = new();
 
     // Browsers share cookies among a host's ports, and there may be several daemons.
-    private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Number}");
+    private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Loopback}");
 
     /// <summary>Creates a sign-in link.</summary>
     public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
-        $"http://127.0.0.1:{port.Number}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
+        $"http://127.0.0.1:{port.Loopback}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
     /// <summary>Uses up the key of a sign-in link. Returns false if it is invalid, expired or already used.</summary>
     public bool TryUseLink(string key) => IsValid($"link-{_run}", key, LinkMs) && IsFirstUse(key);

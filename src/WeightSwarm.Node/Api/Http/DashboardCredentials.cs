@@ -45,16 +45,16 @@ internal sealed partial class DashboardCredentials(
     }
 
     /// <summary>Stores a new password, or removes it if <paramref name="password"/> is null.</summary>
-    /// <exception cref="ControlException">The password is invalid or cannot be stored, or <see cref="PasswordFile"/> is
+    /// <exception cref="CommandException">The password is invalid or cannot be stored, or <see cref="PasswordFile"/> is
     /// set and would override it.</exception>
     public void SetPassword(string? password)
     {
         if (PasswordFile is { Length: > 0 } file)
-            throw new ControlException(CommandExitCode.Refused, "password-from-file",
+            throw new CommandException(CommandExitCode.Refused, "password-from-file",
                 $"the password comes from {file} ({SettingTable.DashboardPasswordFile.Name}): edit that file and run "
                 + "`weightswarm config reload`");
         if (password is not null && Validate(password) is { } problem)
-            throw ControlException.Usage("bad-password", $"the password {problem}; nothing was changed");
+            throw CommandException.Usage("bad-password", $"the password {problem}; nothing was changed");
         var hash = password is null ? null : PasswordHash.Create(password);
         lock (_lock)
         {
@@ -64,7 +64,7 @@ internal sealed partial class DashboardCredentials(
     }
 
     /// <summary>Replaces the metrics token and returns the new one, which cannot be retrieved later.</summary>
-    /// <exception cref="ControlException">The token cannot be stored.</exception>
+    /// <exception cref="CommandException">The token cannot be stored.</exception>
     public string CreateToken()
     {
         var token = RandomNumberGenerator.GetHexString(64, lowercase: true);
@@ -72,7 +72,7 @@ internal sealed partial class DashboardCredentials(
         return token;
     }
 
-    /// <exception cref="ControlException">The token's file cannot be deleted.</exception>
+    /// <exception cref="CommandException">The token's file cannot be deleted.</exception>
     public void RemoveToken() => SetTokenHash(null);
 
     public bool IsToken(string text) => CryptographicOperations.FixedTimeEquals(
@@ -143,7 +143,7 @@ internal sealed partial class DashboardCredentials(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw ControlException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm doctor`");
+            throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm doctor`");
         }
     }
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// trailing slash, and is empty if none is known to work.
 /// </summary>
 internal sealed class ExternalUrlFinder(
-    DaemonOptions options, LiveSettings settings, HttpServerPorts port, LocalNetwork network)
+    DaemonOptions options, LiveSettings settings, HttpServerPorts port, LanAddressClassifier network)
 {
     private Uri? ConfiguredUrl => settings.Latest.GetAll<Uri>(SettingTable.DashboardUrl).FirstOrDefault();
 
@@ -45,7 +45,7 @@ internal sealed class ExternalUrlFinder(
     }
 
     private static IPAddress? Parse(string text) =>
-        IPAddress.TryParse(text, out var address) ? LocalNetwork.Unmap(address) : null;
+        IPAddress.TryParse(text, out var address) ? LanAddressClassifier.Unmap(address) : null;
 
     private static string FormatUrl(string? host, int port) =>
         host is null ? "" : $"http://{new HostAndPort(host, port)}";

@@ -49,7 +49,7 @@ internal sealed class LoopbackHttpServer(
         routes.Map(app);
     }
 
-    protected override void OnStarted() => port.Number = Port;
+    protected override void OnStarted() => port.Loopback = Port;
 
     // By default nginx adds no header and rewrites Host, but uses HTTP/1.0, as otherwise only simple probes do.
     private static bool IsProxied(HttpRequest request) => _proxyHeaders.Any(request.Headers.ContainsKey)

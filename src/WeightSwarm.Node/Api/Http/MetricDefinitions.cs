@@ -6,7 +6,7 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "number of problems that need attention; not reported in the first minute after startup"),
+            "problems that need attention; absent for a minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
@@ -29,7 +29,7 @@ internal static class MetricDefinitions
         LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
             "when a part last passed a hash check; 0 if never"),
         OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
-            "time of the oldest hash check among the parts on this node");
+            "earliest time at which a stored part was last verified");
 
     /// <summary>Counters since the daemon started.</summary>
     public static readonly MetricDefinition

@@ -15,7 +15,8 @@ namespace WeightSwarm.Node.Api.Http;
 /// </summary>
 internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts port, DashboardRoutes routes,
-    DashboardCredentials credentials, IRemoteSignIn signIn, LocalNetwork network, ILogger<RemoteDashboardServer> log)
+    DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier network,
+    ILogger<RemoteDashboardServer> log)
     : IsolatedWebServer("dashboard")
 {
     private const int MaxConnections = 512, MaxClientConnections = 32, MaxRequestBytes = 64 * 1024;
@@ -65,7 +66,8 @@ internal sealed partial class RemoteDashboardServer(
         if (credentials.Password is null) LogNoPassword();
     }
 
-    private bool IsProxy(IPAddress address) => _proxies.Any(range => range.Contains(LocalNetwork.Unmap(address)));
+    private bool IsProxy(IPAddress address) =>
+        _proxies.Any(range => range.Contains(LanAddressClassifier.Unmap(address)));
 
     private ForwardedHeadersOptions CreateForwardingOptions()
     {
@@ -85,7 +87,7 @@ internal sealed partial class RemoteDashboardServer(
 
     private Task CheckPeerAsync(HttpContext context, RequestDelegate next)
     {
-        var peer = LocalNetwork.Unmap(context.Connection.RemoteIpAddress!);
+        var peer = LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
         return IsProxy(peer) || network.Contains(peer) ? next(context) : DashboardRoutes.RejectAsync(
             context, StatusCodes.Status403Forbidden,
             $"this port is only for the local network, and {peer} is outside it: use a VPN or a TLS reverse proxy");

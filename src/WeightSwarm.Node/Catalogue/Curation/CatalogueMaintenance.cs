@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
-    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, CuratorService curators,
-    SwarmCoreWorkQueue inbox,
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue,
+    CuratorPermissionService curators, SwarmCoreWorkQueue inbox,
     Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
 {
     private sealed record CatalogueSnapshot(
@@ -35,7 +35,7 @@ internal sealed partial class CatalogueMaintenance(
             {
                 if (now is { IsCaughtUp: true }) await MaintainAsync(now, stopping);
             }
-            catch (Exception e) when (e is ControlException or DaemonSetupException)
+            catch (Exception e) when (e is CommandException or DaemonSetupException)
             {
                 // The node has left its network, or the founder's key file cannot be read.
                 LogFailed(e.Message);
@@ -68,7 +68,7 @@ internal sealed partial class CatalogueMaintenance(
         var skewMs = now.Timings.ClockSkewMs;
         var (records, unixMs) = await inbox.QueryNetworkAsync(
             core => (ListIfAnyIsDue(core, author, skewMs), core.Now.UnixMs), stopping);
-        var due = CatalogueLeaseRenewal.SelectDue(records, unixMs, skewMs);
+        var due = CatalogueRenewalSelector.SelectDue(records, unixMs, skewMs);
         if (due.Count == 0) return;
         using var key = loadKey();
         foreach (var record in due) await catalogue.RenewAsync(key, record, stopping);
@@ -77,8 +77,8 @@ internal sealed partial class CatalogueMaintenance(
 
     // Listing sorts the records, and nearly always none is due.
     private static IReadOnlyList<Record> ListIfAnyIsDue(SwarmCore core, NodeId author, long skewMs) =>
-        core.ListRecords(r => r.Author == author && CatalogueLeaseRenewal.IsDue(r, core.Now.UnixMs, skewMs)).Count == 0
-            ? [] : core.ListRecords(author);
+        core.ListRecords(r => r.Author == author && CatalogueRenewalSelector.IsDue(r, core.Now.UnixMs, skewMs))
+            is [] ? [] : core.ListRecords(author);
 
     [LoggerMessage(2810, LogLevel.Information, "Re-signed {Count} catalogue records")]
     private partial void LogRenewed(int count);

@@ -115,7 +115,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     /// Withdraws a model from the catalogue: no more replicas are made, and none is deleted. Returns the entry and the
     /// number of other signing keys that still list the model.
     /// </summary>
-    /// <exception cref="ControlException">The entry belongs to another curator.</exception>
+    /// <exception cref="CommandException">The entry belongs to another curator.</exception>
     public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
     {
         using var key = await keys.FindForModelAsync(entry.Model, cancellation)
@@ -123,7 +123,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         var authors = await GetAuthorsAsync(entry, cancellation);
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.Contains(key.Author.Id))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "not-yours",
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         await WriteAsync(key, entry with { Active = false }, cancellation);
@@ -142,7 +142,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         var used = await inbox.QueryAsync(
             core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
         if (entry.Bytes <= curator.BudgetBytes - used) return;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Refused, "over-budget",
             $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this node has already catalogued " +
             $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
@@ -150,7 +150,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     }
 
     /// <summary>Creates the error raised when this node has no key that may add the model.</summary>
-    public static ControlException CreateNoCuratorError(string model) => new(
+    public static CommandException CreateNoCuratorError(string model) => new(
         CommandExitCode.Refused, "no-curator",
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
 }

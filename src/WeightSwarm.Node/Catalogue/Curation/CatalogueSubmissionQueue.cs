@@ -63,7 +63,7 @@ internal sealed partial class CatalogueSubmissionQueue(
             if (isReady) await RunRoundAsync(stopping);
         }
         catch (Exception e)
-            when (e is ControlException or IOException or UnauthorizedAccessException or DaemonSetupException)
+            when (e is CommandException or IOException or UnauthorizedAccessException or DaemonSetupException)
         {
             LogFailed(e.Message);
         }

@@ -49,7 +49,7 @@ internal sealed class ModelAliasRecorder(
     /// those, and their files may differ between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
-        entry.Extent == GitCommitFileCoverage.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
+        entry.Completeness == CommitCompleteness.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
         || ModelReferenceResolver.SelectSameRevision(catalogued, entry).Length <= 1;
 
     private static string FormatNote(string name) =>

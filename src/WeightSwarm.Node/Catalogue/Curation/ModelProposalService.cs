@@ -30,7 +30,7 @@ internal sealed class ModelProposalService(
         var open = await inbox.QueryNetworkAsync(
             core => core.Proposals.Count(p => p.Proposer == core.Self && p.RejectionReason is null), cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "too-many-proposals",
                 $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
@@ -38,7 +38,7 @@ internal sealed class ModelProposalService(
     }
 
     /// <summary>Accepts a proposal: checks the model's manifest and .torrent, and catalogues it.</summary>
-    /// <exception cref="ControlException">There is no such proposal, this node may not accept it, the model exceeds
+    /// <exception cref="CommandException">There is no such proposal, this node may not accept it, the model exceeds
     /// this curator's size budget, or its metadata is unavailable or does not match.</exception>
     public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
     {
@@ -54,7 +54,7 @@ internal sealed class ModelProposalService(
         var proposers = proposals.Select(p => p.Proposer).ToList();
         var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
         if (content is null)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Incomplete, "no-content",
                 $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
         await proofs.GetAsync(content, proposers, cancellation);
@@ -64,7 +64,7 @@ internal sealed class ModelProposalService(
     }
 
     /// <summary>Rejects all proposals for a model, and publishes the reason.</summary>
-    /// <exception cref="ControlException">The proposal does not exist, or this node may not reject it.</exception>
+    /// <exception cref="CommandException">The proposal does not exist, or this node may not reject it.</exception>
     public async Task RejectAsync(string model, string reason, CancellationToken cancellation)
     {
         var proposals = await FindAsync(model, cancellation);
@@ -95,13 +95,13 @@ internal sealed class ModelProposalService(
                     ModelReferenceResolver.Suggest(model, entries));
             }, cancellation);
         if (found.Count == 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "no-such-proposal",
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the proposed models");
         List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (distinct.Count == 1) return found;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Usage, "ambiguous",
             $"'{model}' is ambiguous; specify one of " +
             $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");

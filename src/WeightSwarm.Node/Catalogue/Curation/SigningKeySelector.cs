@@ -40,11 +40,11 @@ internal sealed class SigningKeySelector(
     internal CatalogueSigningKey AsCurator(NetworkId id, Curator curator) =>
         new(new RecordSigner(own, id, store.Sequence), curator);
 
-    /// <summary>Loads the founder's key. Throws <see cref="ControlException"/> if this node does not have it.</summary>
+    /// <summary>Loads the founder's key. Throws <see cref="CommandException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()
     {
         if (network.Network is not { } id) throw SwarmCoreWorkQueue.NoNetwork();
-        if (!network.IsFounder) throw new ControlException(
+        if (!network.IsFounder) throw new CommandException(
             CommandExitCode.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
             "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");

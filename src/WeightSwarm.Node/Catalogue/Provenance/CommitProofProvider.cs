@@ -19,10 +19,11 @@ internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitCompa
     public bool IsRejected { get; init; }
 
     /// <summary>Creates the result for a proof that is absent or unavailable.</summary>
-    public static CommitProofResult Miss(string problem) => new(null, new CommitComparisonResult(0, 0, ""), problem);
+    public static CommitProofResult CreateUnavailable(string problem) =>
+        new(null, new CommitComparisonResult(0, 0, ""), problem);
 
     /// <summary>Creates the result for an invalid proof.</summary>
-    public static CommitProofResult Reject(string problem) => Miss(problem) with { IsRejected = true };
+    public static CommitProofResult Reject(string problem) => CreateUnavailable(problem) with { IsRejected = true };
 }
 
 /// <summary>
@@ -42,7 +43,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
         bool isHashed, CancellationToken cancellation)
     {
-        if (content.Entry.ProofHash is null) return CommitProofResult.Miss("");
+        if (content.Entry.ProofHash is null) return CommitProofResult.CreateUnavailable("");
         var proof = await GetAsync(content, holders, cancellation);
         if (proof is not null)
         {
@@ -53,7 +54,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
         }
         return FindRejection(content.Entry) is { } rejection
             ? CreateInvalidResult(rejection)
-            : CommitProofResult.Miss("no reachable node currently has the model's Git commit proof");
+            : CommitProofResult.CreateUnavailable("no reachable node currently has the model's Git commit proof");
     }
 
     /// <summary>Gets and verifies a model's commit proof; null if no valid one is available.</summary>

@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceApiEndpoint(
-    ServedModelLibrary library, ModelFileRequestHandler files, ModelPipelineInfoReader tasks,
-    OllamaRegistryHandler ollama, HubFallbackProxy fallback)
+    ServedModelLibrary library, ModelFileRequestHandler files, ModelTaskMetadataReader tasks,
+    OllamaRegistryHandler ollama, HuggingFaceFallbackProxy fallback)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     internal const int ReadAheadBytes = 4 << 20;
@@ -49,7 +49,7 @@ internal sealed class HuggingFaceApiEndpoint(
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var parts = HuggingFaceRequestPath.GetSegments(request);
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
-            || HttpMethods.IsPost(request.Method) && HubFallbackRoute.IsPathsInfo(parts);
+            || HttpMethods.IsPost(request.Method) && HuggingFaceFallbackRoute.IsPathsInfo(parts);
         if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
         await fallback.PrepareAsync(context);
         try
@@ -60,8 +60,8 @@ internal sealed class HuggingFaceApiEndpoint(
         }
         catch (ModelEndpointException error) when (error.IsUncatalogued)
         {
-            if (!fallback.IsEnabled && HubFallbackRoute.IsForwardable(parts))
-                throw error.WithRemedy(HubFallbackProxy.Remedy);
+            if (!fallback.IsEnabled && HuggingFaceFallbackRoute.IsForwardable(parts))
+                throw error.WithRemedy(HuggingFaceFallbackProxy.Remedy);
             if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
     }
@@ -116,7 +116,7 @@ internal sealed class HuggingFaceApiEndpoint(
     private async Task<bool> TryForwardAsync(
         HttpContext context, CataloguedRevision revision, HuggingFaceRequestPath target) =>
         ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
-            context, new(HubFallbackRoute.Pin(target, revision.Model, revision.Commit))
+            context, new(HuggingFaceFallbackRoute.Pin(target, revision.Model, revision.Commit))
             {
                 AccessCheck = GetAccessCheck(revision, target),
                 EditListing = target.Operation == "tree" ? listing => listing : null,
@@ -131,11 +131,12 @@ internal sealed class HuggingFaceApiEndpoint(
         var isNeeded = target.Operation == "paths-info" ? (await ReadPathsAsync(context)).Paths.All(revision.MayOmit)
             : isListing || !target.IsApi && revision.MayOmit(target.Path);
         return isNeeded && await fallback.TryForwardAsync(
-            context, new(HubFallbackRoute.Pin(target, revision.Revision.Model, "main"))
+            context, new(HuggingFaceFallbackRoute.Pin(target, revision.Revision.Model, "main"))
             {
                 AccessCheck = GetAccessCheck(revision.Revision, target),
                 EditListing = isListing
-                    ? hub => GgufListingMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
+                    ? hub =>
+                        UpstreamQuantisationMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
                     : null,
                 OwnCommit = revision.Revision.Commit,
             });

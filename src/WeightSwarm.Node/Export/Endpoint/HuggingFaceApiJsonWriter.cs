@@ -19,7 +19,7 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>Writes the model info, with file sizes and ids only if requested.</summary>
     public static void WriteInfo(
-        Utf8JsonWriter json, ServedModelRevision revision, ModelPipelineInfo task, bool withBlobs)
+        Utf8JsonWriter json, ServedModelRevision revision, ModelTaskMetadata task, bool withBlobs)
     {
         json.WriteStartObject();
         WriteModelFields(json, revision.Revision);

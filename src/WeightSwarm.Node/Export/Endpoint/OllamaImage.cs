@@ -20,7 +20,7 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
         var model = new LocateReply
         {
             Model = new ModelInfo { Name = entry.Model, Source = entry.Source },
-            Architecture = entry.Facts?.Architecture ?? "",
+            Architecture = entry.WeightMetadata?.Architecture ?? "",
             Files = { revision.Files.Values.Select(Describe) },
         };
         if (SavedOllamaSettings.Find(state, entry.Model, file.File.Sha256) is { } setup) model.OllamaSetups.Add(setup);

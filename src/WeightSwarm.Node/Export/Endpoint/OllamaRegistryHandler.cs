@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// /v2/ORG/MODEL/blobs/sha256:HASH.
 /// </summary>
 internal sealed class OllamaRegistryHandler(
-    ServedModelLibrary library, ModelFileRequestHandler files, HubFallbackProxy fallback, StateFolder state)
+    ServedModelLibrary library, ModelFileRequestHandler files, HuggingFaceFallbackProxy fallback, StateFolder state)
 {
     public static bool IsRoute(string[] parts) => parts is ["v2", _, _, "manifests" or "blobs", _];
 
@@ -118,7 +118,7 @@ internal sealed class OllamaRegistryHandler(
     private static void SetLocationOnSuccess(HttpContext context, string[] parts) => context.Response.OnStarting(() =>
     {
         if (context.Response.StatusCode == StatusCodes.Status200OK)
-            context.Response.Headers.Location = $"/{HubFallbackRoute.FormatPath(parts)}";
+            context.Response.Headers.Location = $"/{HuggingFaceFallbackRoute.FormatPath(parts)}";
         return Task.CompletedTask;
     });
 

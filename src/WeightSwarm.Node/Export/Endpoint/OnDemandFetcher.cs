@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
-    WebSeedRegistry origins, AwaitedModelTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
+    WebSeedRegistry origins, ModelSubscriptionTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -128,7 +128,7 @@ internal sealed class OnDemandFetcher(
         await CheckSourcesAsync(file, missing, cancellation);
         await CheckSpaceAsync(read, missing, cancellation);
         foreach (var slice in missing) RequestSlice(entry, slice);
-        return wants.AddInterest(entry.ModelId);
+        return wants.Subscribe(entry.ModelId);
     }
 
     // A holding that is being verified or repaired must not be requested, or it would come back as cached.
@@ -194,7 +194,7 @@ internal sealed class OnDemandFetcher(
         var entry = file.Content.Entry;
         var (sourceless, isDeclined) = await inbox.QueryAsync(
             core => (
-                ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId),
+                ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId),
                 core?.Declines.FindMatchingRule(entry) is not null),
             cancellation);
         if (isDeclined)
@@ -222,7 +222,7 @@ internal sealed class OnDemandFetcher(
         if (GetMissingBytes() <= GetFreeBytes()) return false;
         // On the replica loop, no slice is between its reservation or deletion and the report of it to SwarmCore.
         var (cache, free, bytes) = await queue.InvokeAsync(async stopping => (
-            await inbox.QueryAsync(core => core?.GetCacheRoom(read.Slices) ?? default, stopping), GetFreeBytes(),
+            await inbox.QueryAsync(core => core?.GetCacheSpace(read.Slices) ?? default, stopping), GetFreeBytes(),
             GetMissingBytes())).WaitAsync(cancellation);
         if (bytes <= free + cache.SpareBytes + cache.BusyBytes) return bytes > free + cache.SpareBytes;
         var kept = cache.KeptBytes == 0 ? ""

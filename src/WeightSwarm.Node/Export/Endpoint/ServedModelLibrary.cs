@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class ServedModelLibrary(
     SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
-    HubFallbackProxy fallback)
+    HuggingFaceFallbackProxy fallback)
 {
     private const int MaxCached = 16;
 
@@ -78,7 +78,7 @@ internal sealed class ServedModelLibrary(
                 $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
                 $"hold it");
         var listing = found.Count == 0 ? null
-            : new GitCommitListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
+            : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
         var served = new ServedModelRevision(named, files, listing);
         if (isComplete) AddToCache(served);
         return served;

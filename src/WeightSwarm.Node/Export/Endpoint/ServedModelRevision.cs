@@ -5,13 +5,13 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// <summary>A model revision and its catalogued files, keyed by path in ordinal order. Immutable.</summary>
 internal sealed class ServedModelRevision
 {
-    private readonly GitCommitListing? _listing;
+    private readonly CommitFileListing? _listing;
 
     /// <param name="revision">The catalogue entries.</param>
     /// <param name="files">The files of the entries whose file lists were available.</param>
     /// <param name="listing">The names in the commit; null without a commit proof.</param>
     public ServedModelRevision(
-        CataloguedRevision revision, IReadOnlyDictionary<string, ServedModelFile> files, GitCommitListing? listing)
+        CataloguedRevision revision, IReadOnlyDictionary<string, ServedModelFile> files, CommitFileListing? listing)
     {
         (Revision, Files, _listing) = (revision, files, listing);
         // Even an entry for a whole commit omits junk and secrets, so only a proof shows that nothing is missing.
@@ -44,7 +44,7 @@ internal sealed class ServedModelRevision
 
     /// <summary>Whether a path is missing from the catalogued files but may exist in the upstream repository.</summary>
     public bool MayOmit(string path) => !Files.ContainsKey(path)
-        && (IsPartial ? _listing?.GetState(path) != CommitPathPresence.Absent : MayLackQuantisations && IsGguf(path));
+        && (IsPartial ? _listing?.GetState(path) != PresenceInCommit.Absent : MayLackQuantisations && IsGguf(path));
 
     /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) => Files.GetValueOrDefault(path) ?? throw CreateNotFoundError(path);
@@ -55,6 +55,6 @@ internal sealed class ServedModelRevision
     /// </summary>
     public ModelEndpointException CreateNotFoundError(string path) => MayOmit(path)
         ? ModelEndpointException.FileNotPreserved(
-            Revision, path, _listing?.GetState(path) == CommitPathPresence.Present)
+            Revision, path, _listing?.GetState(path) == PresenceInCommit.Present)
         : ModelEndpointException.FileNotFound(path, Revision.Commit);
 }

@@ -26,7 +26,7 @@ internal sealed class LocalPieceCopier(
     private long _doneBytes;
 
     /// <summary>Copies the local pieces that the restore's staging folder still lacks. Call it once.</summary>
-    /// <exception cref="ControlException">The target volume is full or faulty.</exception>
+    /// <exception cref="CommandException">The target volume is full or faulty.</exception>
     public async Task<LocalCopyResult> CopyAsync(CancellationToken cancellation)
     {
         var staged = await _writer.FindStagedAsync(cancellation);

@@ -24,7 +24,7 @@ internal sealed class LocalPieceReader(
     {
         List<LocalPieceSource> found = [];
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            found.Add(new LocalPieceSource(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo)));
+            found.Add(new LocalPieceSource(local.Key.Folder, ModelDiskLayout.CreateWhole(content.Metainfo)));
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .Select(d => d.Donation))
         {

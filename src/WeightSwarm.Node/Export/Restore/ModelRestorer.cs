@@ -56,7 +56,7 @@ internal sealed record RestoreOutcome(
 /// </summary>
 internal sealed class ModelRestorer(
     SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
-    AwaitedModelTracker wants, WebSeedRegistry origins, WebSeedProxyServer shim,
+    ModelSubscriptionTracker wants, WebSeedRegistry origins, WebSeedProxyServer shim,
     ReplicaPeerConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
     ReplicaTable table, StateFolder state, IHostApplicationLifetime lifetime)
@@ -86,7 +86,7 @@ internal sealed class ModelRestorer(
     }
 
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
-    /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
+    /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     public Task<RestoreOutcome> RestoreAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation) =>
@@ -96,11 +96,11 @@ internal sealed class ModelRestorer(
     /// Gets a model's metadata, and checks the proof that its files match their Git commit. Used for restores in which
     /// the CLI, not the daemon, writes the files.
     /// </summary>
-    /// <exception cref="ControlException">The metadata is unavailable.</exception>
+    /// <exception cref="CommandException">The metadata is unavailable.</exception>
     public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
         Entry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
         {
-            using var wanted = wants.AddInterest(entry.ModelId);
+            using var wanted = wants.Subscribe(entry.ModelId);
             var content = await LocateAsync(entry, _ => { }, token);
             return (content, await CheckCommitProofAsync(content, [], "", token));
         }, cancellation);
@@ -109,12 +109,12 @@ internal sealed class ModelRestorer(
     /// Streams the requested pieces to the CLI, and returns the number of bytes downloaded to do so.
     /// <paramref name="stagingFolder"/> is where the CLI keeps them, and is used only in error messages.
     /// </summary>
-    /// <exception cref="ControlException">Data is missing or corrupt, or the state folder is full.</exception>
+    /// <exception cref="CommandException">Data is missing or corrupt, or the state folder is full.</exception>
     public Task<long> SendAsync(
         ValidatedModelMetadata content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
         RunUntilStoppedAsync(content.Entry, async token =>
         {
-            using var wanted = wants.AddInterest(content.Entry.ModelId);
+            using var wanted = wants.Subscribe(content.Entry.ModelId);
             var selection = RestoreFileSelection.Create(content, []);
             RestoreBuffer? buffer = null;
             try
@@ -123,7 +123,7 @@ internal sealed class ModelRestorer(
                     new FetchPlan(content, stagingFolder, source => sender.SendLocalAsync(source, token), engine =>
                     {
                         buffer = new RestoreBuffer(content, sender, state, volumes, query => inbox.QueryAsync(
-                            core => ModelSourcePeerFinder.GetSlicesWithoutSource(core, content.Entry.ModelId), query));
+                            core => ModelSourceFinder.GetSlicesWithoutSource(core, content.Entry.ModelId), query));
                         return new RestoreDownloader(engine, selection, buffer.Staging, clock, _ => { })
                         {
                             Buffer = buffer,
@@ -138,11 +138,11 @@ internal sealed class ModelRestorer(
         }, cancellation);
 
     /// <summary>Compares the request's folder with the model, without modifying anything.</summary>
-    /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
+    /// <exception cref="CommandException">The model's manifest is unavailable, or no file matches.</exception>
     public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var wanted = wants.AddInterest(request.Entry.ModelId);
+        using var wanted = wants.Subscribe(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
         var selection = RestoreFileSelection.Create(content, request.Files);
         var results = await new RestorePipeline(request.Folder, volumes, report, cancellation).VerifyAsync(selection);
@@ -163,7 +163,7 @@ internal sealed class ModelRestorer(
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Incomplete, "stopping",
                 $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
         }
@@ -172,7 +172,7 @@ internal sealed class ModelRestorer(
     private async Task<RestoreOutcome> RunAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var wanted = wants.AddInterest(request.Entry.ModelId);
+        using var wanted = wants.Subscribe(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
         var selection = RestoreFileSelection.Create(content, request.Files);
         var outcome = await new RestorePipeline(request.Folder, volumes, report, cancellation).RunAsync(
@@ -208,7 +208,7 @@ internal sealed class ModelRestorer(
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
-                throw new ControlException(
+                throw new CommandException(
                     CommandExitCode.Incomplete, "no-metainfo",
                     $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
                     "nodes hold it");
@@ -300,18 +300,18 @@ internal sealed class ModelRestorer(
         Hash256 model, SliceSet wanted, ITorrentEngine fetcher, string key, CancellationToken cancellation)
     {
         await holders.ConnectAsync(fetcher, key, model, [.. wanted.Slices], cancellation);
-        var scarce = await inbox.QueryAsync(core => ModelSourcePeerFinder.GetScarceSlices(core, model), cancellation);
+        var scarce = await inbox.QueryAsync(core => ModelSourceFinder.GetScarceSlices(core, model), cancellation);
         return wanted.Slices.Any(scarce.Contains);
     }
 
-    private ControlException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFileEntry> files)
+    private CommandException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFileEntry> files)
     {
         var names = string.Join(", ", files.Take(MaxListedFiles).Select(file => file.Path))
             + (files.Count > MaxListedFiles ? $" and {files.Count - MaxListedFiles} more" : "");
         var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
             .Select(ledger.GetStatus)
             .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
-        return new ControlException(
+        return new CommandException(
             CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
@@ -319,17 +319,17 @@ internal sealed class ModelRestorer(
                 : "Restore the other files with --files, or combine the disks of several holders with --from"));
     }
 
-    private async Task<ControlException> CreateStallErrorAsync(
+    private async Task<CommandException> CreateStallErrorAsync(
         Entry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
     {
         var missing = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
+            core => ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
             ? $"every part has an online holder, but {stall}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
-        return new ControlException(
+        return new CommandException(
             CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
             $"The partial download is kept in {staging}; run the same command again to resume");

@@ -28,7 +28,7 @@ internal sealed class PieceReceiver(
     /// Receives pieces from the daemon until the restore's staging folder has all that are needed. Returns the number
     /// of bytes that the daemon downloaded.
     /// </summary>
-    /// <exception cref="ControlException">The target volume is full or faulty.</exception>
+    /// <exception cref="CommandException">The target volume is full or faulty.</exception>
     /// <exception cref="RpcException">The daemon cannot get a piece. Those that arrived are kept.</exception>
     public async Task<long> ReceiveAsync(CancellationToken cancellation)
     {

@@ -41,7 +41,7 @@ internal sealed class RestoreBuffer : IDisposable
     private SliceSet _sourceless = SliceSet.Empty;
     private long _fills;
 
-    /// <exception cref="ControlException">The state folder's volume is too full.</exception>
+    /// <exception cref="CommandException">The state folder's volume is too full.</exception>
     public RestoreBuffer(
         ValidatedModelMetadata content, PieceSender sender, StateFolder state, IVolumeInspector volumes,
         Func<CancellationToken, Task<SliceSet>> findSourceless)
@@ -49,7 +49,7 @@ internal sealed class RestoreBuffer : IDisposable
         var (length, free) = (content.Metainfo.PieceLength, volumes.GetVolume(state.FolderPath)?.FreeBytes ?? 0);
         var capacity = Math.Min(MaxBytes, free / FreeSpaceDivisor) / length;
         if (capacity == 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
                 $"the daemon needs {ByteSize.Format(FreeSpaceDivisor * length)} free in {state.FolderPath} to " +
                 $"download {content.Entry.Model}, but has {ByteSize.Format(free)}; free some space there and run the " +
@@ -60,13 +60,13 @@ internal sealed class RestoreBuffer : IDisposable
         _folder = Path.Combine(GetParentFolder(state), Guid.NewGuid().ToString("N"));
         Staging = RestoreStagingFolder.Open(content.Entry, _folder);
         _files = new LocalPieceSource(
-            Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateUncut(content.Metainfo));
+            Path.Combine(Staging.Files, content.Metainfo.Name), ModelDiskLayout.CreateWhole(content.Metainfo));
         // Without hole punching, sent pieces stay on disk, and the gaps between them may be allocated too.
         var needed = sender.Missing.Select(content.Metainfo.GetFileIndex).Distinct()
             .Sum(index => content.Metainfo.Files[index].Bytes);
         if (needed <= free / FreeSpaceDivisor || CanPunchHoles()) return;
         Dispose();
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NoSpace, "no-space",
             $"the file system of {state.FolderPath} cannot punch holes in files, so the daemon needs " +
             $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
@@ -95,7 +95,7 @@ internal sealed class RestoreBuffer : IDisposable
     }
 
     /// <summary>Sends the downloaded pieces to the CLI, and has the torrent engine fetch the next ones.</summary>
-    /// <exception cref="ControlException">The state folder's disk is faulty.</exception>
+    /// <exception cref="CommandException">The state folder's disk is faulty.</exception>
     public async Task ForwardAsync(ITorrentEngine engine, TorrentStatus status, CancellationToken cancellation)
     {
         await _sender.ReportAsync(status.Peers, status.DownloadBytesPerSecond, cancellation);
@@ -142,7 +142,7 @@ internal sealed class RestoreBuffer : IDisposable
         var bytes = _piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
         var path = Path.Combine(_files.Root, file.Path);
         if (!_files.TryRead(metainfo, piece, bytes.Span))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Failure, "disk",
                 $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +
                 "the same command again");

@@ -53,7 +53,7 @@ internal sealed class RestoreDownloader(
     /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="timeout"/>.
     /// Verified pieces are saved on cancellation.
     /// </summary>
-    /// <exception cref="ControlException">The disk is full or faulty.</exception>
+    /// <exception cref="CommandException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
         RestoreSourceConnector sources, TimeSpan timeout,
         CancellationToken cancellation)
@@ -173,7 +173,7 @@ internal sealed class RestoreDownloader(
         }
     }
 
-    private ControlException CreateError(TorrentFileError error) =>
+    private CommandException CreateError(TorrentFileError error) =>
         staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);
 
     /// <summary>Detects that no data has arrived for too long.</summary>

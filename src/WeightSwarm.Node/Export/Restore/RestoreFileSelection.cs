@@ -16,7 +16,7 @@ internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, Immu
     public long Bytes => Files.Sum(f => f.Bytes);
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
-    /// <exception cref="ControlException">No file matches.</exception>
+    /// <exception cref="CommandException">No file matches.</exception>
     public static RestoreFileSelection Create(ValidatedModelMetadata content, ImmutableArray<FileGlob> globs)
     {
         var files = content.Manifest.Files;
@@ -24,7 +24,7 @@ internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, Immu
             .Where(i => globs.IsEmpty || globs.Any(glob => glob.Matches(files[i].Path)));
         var selection = new RestoreFileSelection(content, [.. chosen]);
         if (selection.Indexes.Length > 0) return selection;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
             $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");

@@ -19,7 +19,7 @@ internal sealed class RestorePipeline(
     : IProgress<FileHashProgress>
 {
     /// <summary>Completes when every file is in place and verified.</summary>
-    /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
+    /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     public async Task<RestoreOutcome> RunAsync(RestoreFileSelection selection, RestoreFetcher fetch)
     {
@@ -52,7 +52,7 @@ internal sealed class RestorePipeline(
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         var published = RestoredFileMover.Publish(root, folder, selection.Files);
-        if (published.Outcome != RestoreMoveStatus.Complete) throw new ControlException(
+        if (published.Outcome != RestoreMoveStatus.Complete) throw new CommandException(
             published.Outcome switch
             {
                 RestoreMoveStatus.Collision => CommandExitCode.Refused,
@@ -72,7 +72,7 @@ internal sealed class RestorePipeline(
     {
         var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
         if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NoSpace, "no-space",
             $"{selection.Content.Entry.Model} needs {ByteSize.Format(selection.Bytes)}, but {folder} has " +
             $"{ByteSize.Format(free)} free; free some space or restore to another volume");
@@ -90,7 +90,7 @@ internal sealed class RestorePipeline(
         staging.ForgetVerified();
         fetched += selection.Bytes == 0 ? 0 : await fetch(selection, staging);
         if (await FindFirstFaultAsync(selection, staging) is not { } bad) return fetched;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.VerificationFailed, "verification-failed",
             $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
             $"no files were restored, and the downloaded data is in {staging.Folder}");

@@ -36,7 +36,7 @@ internal sealed class RestoreStagingFolder : IDisposable
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
     /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
-    /// <exception cref="ControlException">The folder is not writable, is full, or is in use by another
+    /// <exception cref="CommandException">The folder is not writable, is full, or is in use by another
     /// restore.</exception>
     public static RestoreStagingFolder Open(Entry entry, string target)
     {
@@ -57,13 +57,13 @@ internal sealed class RestoreStagingFolder : IDisposable
         }
         catch (IOException e) when (DiskErrorClassifier.IsLocked(e))
         {
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "busy",
                 $"another restore of {entry.Model} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsNoSpace(e))
         {
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Failure, "not-writable",
                 $"cannot write to {target}: {e.Message}; choose another folder");
         }
@@ -117,7 +117,7 @@ internal sealed class RestoreStagingFolder : IDisposable
     }
 
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
-    public ControlException CreateWriteError(string path, string cause, bool isNoSpace) => new(
+    public CommandException CreateWriteError(string path, string cause, bool isNoSpace) => new(
         isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? "no-space" : "disk",
         $"{_entry.Model}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");

@@ -12,12 +12,12 @@ namespace WeightSwarm.Node.Export.Restore;
 internal static class RestoreTargetFolderCheck
 {
     /// <summary>Returns the indexes of the files that are already present and intact.</summary>
-    /// <exception cref="ControlException">A file's name is taken by something else.</exception>
+    /// <exception cref="CommandException">A file's name is taken by something else.</exception>
     public static async Task<IReadOnlySet<int>> FindIntactAsync(
         RestoreFileSelection selection, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (File.Exists(folder))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
         var files = selection.Content.Manifest.Files;
         var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
@@ -50,12 +50,12 @@ internal static class RestoreTargetFolderCheck
                     : $"exists with {stamp.Bytes} bytes, not {file.Bytes}");
         }
         if (error == LinuxFiles.NotFound) return false;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Refused, "exists",
             $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
     }
 
-    private static ControlException CreateExistsError(string path, string problem) => new(
+    private static CommandException CreateExistsError(string path, string problem) => new(
         CommandExitCode.Refused, "exists",
         $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

@@ -23,7 +23,7 @@ internal sealed class StagedPieceWriter(
     }
 
     /// <summary>Writes bytes at an offset within a piece of a file.</summary>
-    /// <exception cref="ControlException">The volume is full or faulty.</exception>
+    /// <exception cref="CommandException">The volume is full or faulty.</exception>
     public void Write(MetainfoFileEntry file, int piece, long offset, ReadOnlySpan<byte> bytes)
     {
         var path = Path.Combine(Root, file.Path);
@@ -45,7 +45,7 @@ internal sealed class StagedPieceWriter(
     /// </summary>
     private void HashStaged(bool[] staged, CancellationToken cancellation)
     {
-        var folder = new LocalPieceSource(Root, ModelDiskLayout.CreateUncut(_metainfo));
+        var folder = new LocalPieceSource(Root, ModelDiskLayout.CreateWhole(_metainfo));
         var (buffer, done, total) = (new byte[_metainfo.PieceLength], 0L, selection.Bytes);
         foreach (var file in selection.Indexes.Select(i => _metainfo.Files[i]))
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))

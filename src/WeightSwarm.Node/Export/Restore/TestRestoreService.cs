@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Runs test restores one at a time, each in a temporary folder, and records their results.</summary>
 internal sealed class TestRestoreService(
-    ModelRestorer restorer, StateFolder state, TestRestoreStore history, IVolumeInspector volumes, Clock clock)
+    ModelRestorer restorer, StateFolder state, RestoreCheckStore history, IVolumeInspector volumes, Clock clock)
     : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _running = new(1, 1);
@@ -19,17 +19,17 @@ internal sealed class TestRestoreService(
     /// Picks a model uniformly at random from those that fit in the free space of <paramref name="into"/> (the state
     /// folder if empty).
     /// </summary>
-    /// <exception cref="ControlException">There are no models, or none fits.</exception>
+    /// <exception cref="CommandException">There are no models, or none fits.</exception>
     public Entry PickRandom(IReadOnlyList<Entry> entries, string into)
     {
         if (entries.Count == 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
                 $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
                 "folder on another volume with --into DIR");
@@ -40,12 +40,12 @@ internal sealed class TestRestoreService(
     /// Test-restores a model in a temporary folder under <paramref name="into"/> (empty: the state folder). A failure
     /// is recorded and rethrown; a cancelled run is not recorded.
     /// </summary>
-    /// <exception cref="ControlException">The model cannot be restored now.</exception>
-    public async Task<TestRestoreRecord> RunAsync(
+    /// <exception cref="CommandException">The model cannot be restored now.</exception>
+    public async Task<RestoreCheckResult> RunAsync(
         Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_running.Wait(0, CancellationToken.None))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "busy", "another test restore is running; wait for it to finish");
         try
         {
@@ -88,7 +88,7 @@ internal sealed class TestRestoreService(
     private string GetTempFolder(string into) =>
         into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
 
-    private async Task<TestRestoreRecord> RestoreAndRecordAsync(
+    private async Task<RestoreCheckResult> RestoreAndRecordAsync(
         Entry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         var started = clock.Now;
@@ -99,7 +99,7 @@ internal sealed class TestRestoreService(
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");
         }
-        catch (ControlException e) when (e.Code != "stopping")
+        catch (CommandException e) when (e.Code != "stopping")
         {
             Record(entry, started, 0, ok: false, e.Code);
             throw;
@@ -115,10 +115,10 @@ internal sealed class TestRestoreService(
         }
     }
 
-    private TestRestoreRecord Record(
+    private RestoreCheckResult Record(
         Entry entry, Core.Common.Values.Instant started, long bytes, bool ok, string outcome)
     {
-        var record = new TestRestoreRecord(
+        var record = new RestoreCheckResult(
             entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
         history.Add(record);
         return record;

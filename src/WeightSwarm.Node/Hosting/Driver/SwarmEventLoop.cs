@@ -220,7 +220,7 @@ internal sealed class SwarmEventLoop(
             case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: releaseProofs.Enqueue(request); break;
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TimedChallengeRequest request: timed.Enqueue(request); break;
+            case CoreOutput.TimedHashChallengeRequest request: timed.Enqueue(request); break;
             case CoreOutput.FetchProgressChallengeRequest request: progress.Enqueue(request); break;
             case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
             case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;

@@ -19,13 +19,13 @@ internal sealed record AddModelPlan(
 {
     public required string Path { get; init; }
 
-    public required ModelFileFilter Choice { get; init; }
+    public required ModelFileFilter Filter { get; init; }
 
     /// <summary>
     /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
     /// the folder.
     /// </summary>
-    public GitCommitFileCoverage Extent { get; init; }
+    public CommitCompleteness Extent { get; init; }
 
     /// <summary>The commit's branches and tags and the model's former name, from Hugging Face or its cache.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
@@ -42,7 +42,7 @@ internal sealed record AddModelPlan(
         if (request.Name.Length > 0) _ = ParseName(request.Name);
         _ = ParseLicence(request.Licence);
         if (request.Revision.Length > 0 &&
-            ModelName.ValidateRevision(request.Revision) is { } bad) throw ControlException.Usage("bad-revision", bad);
+            ModelName.ValidateRevision(request.Revision) is { } bad) throw CommandException.Usage("bad-revision", bad);
         _ = CreateFilter(request);
     }
 
@@ -61,7 +61,7 @@ internal sealed record AddModelPlan(
             [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileNotes.WarnOfKeptSecrets(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
-        if (request.Donation is null) notes.AddRange(PartialReplicaImportGuard.Run(scan, request.Force));
+        if (request.Donation is null) notes.AddRange(DonatedFileGuard.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
             notes.Add(
@@ -72,19 +72,19 @@ internal sealed record AddModelPlan(
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
-            Aliases = request.HubModel?.Aliases ?? (extent == GitCommitFileCoverage.Unknown
+            Aliases = request.HubModel?.Aliases ?? (extent == CommitCompleteness.Unknown
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
-            Choice = filter,
+            Filter = filter,
             CardProblem = card?.Reason ?? "",
             PartialName = source.Name,
         };
     }
 
     public FolderScanResult Rescan(CancellationToken cancellation) =>
-        ModelFolderScanner.Run(Path, Choice, cancellation);
+        ModelFolderScanner.Run(Path, Filter, cancellation);
 
-    public ControlException CreateNoNameError() => ControlException.Usage(
+    public CommandException CreateNoNameError() => CommandException.Usage(
         "no-name",
         PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
@@ -92,7 +92,7 @@ internal sealed record AddModelPlan(
                 $"--name ORG/{PartialName}");
 
     /// <summary>Splits a request into one request per model at its path.</summary>
-    /// <exception cref="ControlException">The revision is ambiguous.</exception>
+    /// <exception cref="CommandException">The revision is ambiguous.</exception>
     public static IReadOnlyList<AddModelRequest> SplitByModel(AddModelRequest request)
     {
         var sources = ModelLocation.FindAll(request.Path, request.Revision);
@@ -106,26 +106,26 @@ internal sealed record AddModelPlan(
     /// Chooses the model's revision, preferring one given by the user. A revision detected from the folder is used only
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
-    private static (string Revision, GitCommitFileCoverage Extent) ChooseRevision(
+    private static (string Revision, CommitCompleteness Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan)
     {
-        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, GitCommitFileCoverage.Unknown);
+        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, CommitCompleteness.Unknown);
         if (request.Name.Length > 0)
-            return (request.Revision.Length > 0 ? source.Commit : "", GitCommitFileCoverage.Unknown);
+            return (request.Revision.Length > 0 ? source.Commit : "", CommitCompleteness.Unknown);
         var commit = source.Commit.Length > 0
             ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
-        if (commit is null) return ("", GitCommitFileCoverage.Unknown);
+        if (commit is null) return ("", CommitCompleteness.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
-            return (revision, revision == commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection);
-        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? GitCommitFileCoverage.Unconfirmed
-            : scan.HasAll(paths) ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection);
+            return (revision, revision == commit ? CommitCompleteness.Commit : CommitCompleteness.Selection);
+        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? CommitCompleteness.Unconfirmed
+            : scan.HasAll(paths) ? CommitCompleteness.Commit : CommitCompleteness.Selection);
     }
 
     internal static string ParseLicence(string text)
     {
         if (text.Length == 0) return "";
         var read = LicenceNameParser.Parse(text);
-        return read.Licence ?? throw ControlException.Usage("unknown-licence", read.Reason);
+        return read.Licence ?? throw CommandException.Usage("unknown-licence", read.Reason);
     }
 
     private static LicenceParseResult? ReadCardLicence(string folder) =>
@@ -145,25 +145,25 @@ internal sealed record AddModelPlan(
         }
         catch (ArgumentException e)
         {
-            throw ControlException.Usage("bad-pattern", e.Message);
+            throw CommandException.Usage("bad-pattern", e.Message);
         }
     }
 
     private static ModelName ParseName(string text) =>
-        ModelName.Parse(text, out var fault) ?? throw ControlException.Usage("bad-name", fault);
+        ModelName.Parse(text, out var fault) ?? throw CommandException.Usage("bad-name", fault);
 
-    private static ControlException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
-        ControlException.Usage(
+    private static CommandException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
+        CommandException.Usage(
         "several-models",
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
         $"--name to add them all");
 
-    private static ControlException CreateScanError(FolderScanResult scan) => scan.Outcome switch
+    private static CommandException CreateScanError(FolderScanResult scan) => scan.Outcome switch
     {
-        FolderScanOutcome.Missing => new ControlException(CommandExitCode.NotFound, "no-such-path", scan.Reason),
-        FolderScanOutcome.Unreadable => new ControlException(CommandExitCode.Failure, "unreadable", scan.Reason),
-        FolderScanOutcome.Empty => new ControlException(CommandExitCode.Usage, "empty", scan.Reason),
-        _ => new ControlException(CommandExitCode.Usage, "unsuitable", scan.Reason),
+        FolderScanOutcome.Missing => new CommandException(CommandExitCode.NotFound, "no-such-path", scan.Reason),
+        FolderScanOutcome.Unreadable => new CommandException(CommandExitCode.Failure, "unreadable", scan.Reason),
+        FolderScanOutcome.Empty => new CommandException(CommandExitCode.Usage, "empty", scan.Reason),
+        _ => new CommandException(CommandExitCode.Usage, "unsuitable", scan.Reason),
     };
 }

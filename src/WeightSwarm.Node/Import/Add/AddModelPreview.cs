@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Match">The entry already served, or one with the same file count and size; null if new.</param>
 /// <param name="Problem">Why the model cannot be added; null if it can.</param>
 internal sealed record AddModelPreview(
-    string Path, AddModelPlan? Plan, bool IsHeld, Entry? Match, ControlException? Problem)
+    string Path, AddModelPlan? Plan, bool IsHeld, Entry? Match, CommandException? Problem)
 {
     /// <summary>Other models named in the card and configuration files; null if this one cannot be added.</summary>
     public RelatedModels? Related { get; init; }

@@ -11,7 +11,7 @@ internal sealed record AddModelResult(
     Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
     /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
-    public ModelInspectionResult? Facts { get; init; }
+    public ModelInspectionResult? Inspection { get; init; }
 
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }

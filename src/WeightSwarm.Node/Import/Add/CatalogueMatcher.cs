@@ -41,7 +41,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
     {
         var named = candidates.Named;
-        foreach (var entry in candidates.Named.Where(entry => entry.Extent != GitCommitFileCoverage.Commit)
+        foreach (var entry in candidates.Named.Where(entry => entry.Completeness != CommitCompleteness.Commit)
             .Take(MaxCompared))
         {
             if (await GetContentAsync(entry, cancellation) is not ({ } content, _)) continue;
@@ -60,8 +60,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
     {
-        ImmutableArray<UserFileFingerprint> files = [.. scan.Files.Select(file => file.InPlace)];
-        ImmutableArray<UserFileFingerprint> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
+        ImmutableArray<UserFileFingerprint> files = [.. scan.Files.Select(file => file.Fingerprint)];
+        ImmutableArray<UserFileFingerprint> all = [.. files, .. scan.Spare.Select(file => file.Fingerprint)];
         var local = store.Models.List().FirstOrDefault(m => m.InPlace &&
             m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
             served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
@@ -132,20 +132,20 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
             : null;
     }
 
-    public async Task<ControlException> CreateMismatchErrorAsync(
+    public async Task<CommandException> CreateMismatchErrorAsync(
         AddModelRequest request, string cardProblem, ImmutableArray<Entry> named,
         Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
     {
         if (named.IsEmpty) return CreateNoLicenceError(request.Name, cardProblem);
         var difference = await DescribeClosestAsync(named, differences, cancellation)
             ?? $"{request.Name} (no reachable node has its file list)";
-        return new ControlException(
+        return new CommandException(
             CommandExitCode.VerificationFailed, "differs",
             $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy, " +
             "or add them as a new revision with --revision and --licence");
     }
 
-    public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(
+    public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
         CommandExitCode.Usage, "no-licence",
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
             "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"

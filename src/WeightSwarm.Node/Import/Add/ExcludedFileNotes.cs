@@ -17,7 +17,7 @@ internal static class ExcludedFileNotes
     {
         var secrets = leftOut.Where(item => item.Kind == FileSkipReason.Secret).ToList();
         var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
-        var junk = leftOut.Where(item => item.Kind == FileSkipReason.Litter).ToList();
+        var junk = leftOut.Where(item => item.Kind == FileSkipReason.Junk).ToList();
         if (secrets.Count > 0)
             yield return "warning: left out because they look like keys or access tokens: " +
                 $"{FormatNames(secrets, MaxSecretsListed)}; use --include GLOB to add them";

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Add;
 internal static class FileFilterPatternCheck
 {
     /// <summary>Returns a warning for each pattern that matches no files.</summary>
-    /// <exception cref="ControlException">An <c>--include</c> pattern adds nothing and matches only some of the files,
+    /// <exception cref="CommandException">An <c>--include</c> pattern adds nothing and matches only some of the files,
     /// so the user probably expected it to leave out the rest.</exception>
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
@@ -27,7 +27,7 @@ internal static class FileFilterPatternCheck
             if (scan.Files.Any(file => file.IsIncluded && filter.IsIncluded(file.Path))) continue;
             var count = scan.Files.Count(file => filter.IsIncluded(file.Path));
             if (count == 0) yield return $"warning: --include '{pattern}' matches no files that are skipped by default";
-            else if (count < scan.Files.Length) throw new ControlException(
+            else if (count < scan.Files.Length) throw new CommandException(
                 CommandExitCode.Usage, "include-leaves-nothing-out",
                 $"--include '{pattern}' has no effect: --include only adds files that are skipped by default; " +
                 "remove that option, and use --exclude GLOB to leave files out");

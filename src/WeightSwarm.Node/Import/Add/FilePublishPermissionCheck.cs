@@ -16,7 +16,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
     /// Throws if a scanned file is one of the daemon's secrets or cannot be read by the requesting user.
     /// <paramref name="caller"/> is null for the daemon's own downloads.
     /// </summary>
-    /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
+    /// <exception cref="CommandException">A file must not be published, or has changed.</exception>
     internal void Check(FolderScanResult scan, UnixUser? caller)
     {
         var stateFolder = ModelLocation.Resolve(state.FolderPath);
@@ -31,7 +31,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
             var real = Posix.RealPath(file.FullPath);
             if (FileChangeStamp.Read(real) is not { } now
                 || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
-                throw new ControlException(
+                throw new CommandException(
                     CommandExitCode.VerificationFailed, "changed",
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
@@ -60,7 +60,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
     private static bool IsBelow(string path, string folder) =>
         path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    private static ControlException CreateRejection(
+    private static CommandException CreateRejection(
         string code, ScannedFile file, string real, string problem, string remedy) =>
         new(CommandExitCode.Refused, code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +

@@ -18,7 +18,7 @@ internal sealed class GitCommitProofBuilder(ContentAddressedStore store, Clock c
     /// Builds and stores the proof that the files in <paramref name="root"/> match their Git commit. Returns an empty
     /// result if the revision is not a Git commit.
     /// </summary>
-    public async Task<CommitProofCreationResult> MakeAsync(
+    public async Task<CommitProofCreationResult> BuildAsync(
         AddModelRequest request, string root, string revision, HashedModel model, CancellationToken cancellation)
     {
         if (GitCommitProofVerifier.GetCommitId(revision) is not { } commit)

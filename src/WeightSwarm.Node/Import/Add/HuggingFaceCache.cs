@@ -43,7 +43,7 @@ internal static class HuggingFaceCache
     /// <param name="path">Absolute, with links resolved.</param>
     /// <param name="revision">A branch, tag or commit prefix; empty means main.</param>
     /// <returns>Null if the path is not in a repository.</returns>
-    /// <exception cref="ControlException">The snapshot is ambiguous, or there is none.</exception>
+    /// <exception cref="CommandException">The snapshot is ambiguous, or there is none.</exception>
     public static ModelLocation? Find(string path, string revision)
     {
         if (FindRepository(path) is not { } repository) return null;
@@ -104,7 +104,7 @@ internal static class HuggingFaceCache
     public static void CheckComplete(string path)
     {
         if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.VerificationFailed, "unfinished",
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
                 "again, or delete that file if you do not need it");
@@ -148,9 +148,9 @@ internal static class HuggingFaceCache
         var matches = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
         if (matches is [var one]) return one;
         throw commits.Count == 0
-            ? new ControlException(
+            ? new CommandException(
                 CommandExitCode.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
-            : new ControlException(
+            : new CommandException(
                 CommandExitCode.Usage, "several-revisions",
                 $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");

@@ -31,7 +31,7 @@ internal sealed class ModelAdder(
         new(network, inbox, store, replica, contents, keys, catalogue, proposals, clock);
 
     /// <summary>Adds a model. All changes are on disk on return.</summary>
-    /// <exception cref="ControlException">The input is invalid, or this node is not allowed to catalogue the model;
+    /// <exception cref="CommandException">The input is invalid, or this node is not allowed to catalogue the model;
     /// nothing was changed.</exception>
     public async Task<AddModelResult> AddAsync(
         AddModelRequest request, IProgress<FileHashProgress> progress, Action<string> phase,
@@ -79,8 +79,8 @@ internal sealed class ModelAdder(
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
         // A download was verified against its server, so it cannot be a damaged copy of a catalogued entry.
-        if (request.Extent != GitCommitFileCoverage.Unknown) return candidates with { Named = [] };
-        return plan.Extent == GitCommitFileCoverage.Unknown
+        if (request.Extent != CommitCompleteness.Unknown) return candidates with { Named = [] };
+        return plan.Extent == CommitCompleteness.Unknown
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
@@ -135,10 +135,10 @@ internal sealed class ModelAdder(
     {
         var notes = BuildNotes(add.Plan, inspection, model, add.Request);
         entry = await _publisher.JoinAsync(add, entry, model, cancellation);
-        notes.AddRange(IgnoredAddOptionNotes.Format(
+        notes.AddRange(IgnoredOptionNotes.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
             GetExplicitLicence(add.Request, add.Plan)));
-        return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = inspection };
+        return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Inspection = inspection };
     }
 
     private async Task<AddModelResult> AddNewAsync(
@@ -147,18 +147,18 @@ internal sealed class ModelAdder(
     {
         var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add.Plan, inspection, model, add.Request));
         WeightFileValidator.ThrowIfBroken(inspection, request.Force);
-        if (request is { Donation: null, Force: false }) PartialReplicaImportGuard.CheckHashes(scan.Root, model);
+        if (request is { Donation: null, Force: false }) DonatedFileGuard.CheckHashes(scan.Root, model);
         var (entry, entryNotes) = await _publisher.PublishAsync(add, key, licence, inspection, model, cancellation);
         notes.AddRange(entryNotes);
         if (await _matcher.DescribeClosestAsync(
             add.Candidates.Named, manifest => ModelFolderComparer.Compare(manifest, model.Manifest),
             cancellation) is { } other)
             notes.Add($"added as a new revision, because it differs from {other}");
-        return new AddModelResult(entry, false, notes, GetPaths(scan)) { Facts = inspection, Proposed = key is null };
+        return new(entry, false, notes, GetPaths(scan)) { Inspection = inspection, Proposed = key is null };
     }
 
     /// <summary>Previews an add for each model at the path, without hashing, changing or announcing anything.</summary>
-    /// <exception cref="ControlException">The request is invalid, or this node has no network.</exception>
+    /// <exception cref="CommandException">The request is invalid, or this node has no network.</exception>
     internal async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
         AddModelRequest request, CancellationToken cancellation)
     {
@@ -182,7 +182,7 @@ internal sealed class ModelAdder(
                     Related = RelatedModelsScanner.Read(plan.Scan, plan.Name?.ToString() ?? match?.Model ?? ""),
                 });
             }
-            catch (ControlException e) when (requests.Count > 1)
+            catch (CommandException e) when (requests.Count > 1)
             {
                 previews.Add(new AddModelPreview(one.Path, null, false, null, e));
             }
@@ -193,7 +193,7 @@ internal sealed class ModelAdder(
     /// <summary>
     /// Checks before a download that the new model has a licence, and that this node may catalogue or propose it.
     /// </summary>
-    /// <exception cref="ControlException">There is no network or licence, or too many proposals are open.</exception>
+    /// <exception cref="CommandException">There is no network or licence, or too many proposals are open.</exception>
     internal async Task CheckNewAsync(
         ModelName name, string licence, string licenceProblem, CancellationToken cancellation)
     {
@@ -228,7 +228,7 @@ internal sealed class ModelAdder(
         [
             .. ExcludedFileNotes.Format(scan.SkippedPaths), .. plan.Notes,
             .. ExcludedFileNotes.WarnOfPublishedSecrets(entry, GetPaths(scan)),
-            .. IgnoredAddOptionNotes.Format(
+            .. IgnoredOptionNotes.Format(
                 entry, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)),
         ],
         GetPaths(scan));
@@ -238,7 +238,7 @@ internal sealed class ModelAdder(
         if (request.Origin.Length == 0) return "";
         var origin = WebSeedUrl.Parse(request.Origin, out var fault);
         return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
-            : throw ControlException.Usage(
+            : throw CommandException.Usage(
                 "bad-origin",
                 $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
                 "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
@@ -248,7 +248,7 @@ internal sealed class ModelAdder(
         FolderScanResult scan, string torrent, IProgress<FileHashProgress> progress, CancellationToken cancellation)
     {
         var hashed = await new ModelHasher().HashAsync(
-            scan, torrent, progress, ingest: store.Ingest, cancellation: cancellation);
+            scan, torrent, progress, ingest: store.ImportHashes, cancellation: cancellation);
         return hashed.Model ?? throw CreateHashError(hashed);
     }
 
@@ -272,10 +272,10 @@ internal sealed class ModelAdder(
             ?? throw NetworkMembershipService.NoCharter();
     }
 
-    private static ControlException CreateHashError(ModelHashResult hashed) => hashed.Outcome switch
+    private static CommandException CreateHashError(ModelHashResult hashed) => hashed.Outcome switch
     {
-        ModelHashStatus.Changed => new ControlException(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
-        ModelHashStatus.Unreadable => new ControlException(CommandExitCode.Failure, "unreadable", hashed.Reason),
-        _ => new ControlException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
+        ModelHashStatus.Changed => new CommandException(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
+        ModelHashStatus.Unreadable => new CommandException(CommandExitCode.Failure, "unreadable", hashed.Reason),
+        _ => new CommandException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
     };
 }

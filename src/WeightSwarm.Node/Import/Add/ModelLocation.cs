@@ -16,7 +16,7 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
     /// Finds the model at an absolute path, or every model if the path is a Hugging Face cache. The revision may be
     /// empty.
     /// </summary>
-    /// <exception cref="ControlException">The revision is ambiguous.</exception>
+    /// <exception cref="CommandException">The revision is ambiguous.</exception>
     public static ImmutableArray<ModelLocation> FindAll(string path, string revision)
     {
         var real = Resolve(path);

@@ -36,9 +36,9 @@ internal sealed class ModelPublisher(
         StoreMetadata(model);
         var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
-        if (content is null) throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem);
+        if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
         await HoldAsync(content, add.Request, add.Scan.Root, model);
-        store.Ingest.Delete(add.TorrentName);
+        store.ImportHashes.Delete(add.TorrentName);
         return await RecordAliasesAsync(add, entry, cancellation);
     }
 
@@ -53,15 +53,22 @@ internal sealed class ModelPublisher(
         var (request, root) = (add.Request, add.Scan.Root);
         List<string> notes = [];
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
-        var proof = await _proofs.MakeAsync(request, root, entry.Revision, model, cancellation);
+        var proof = await _proofs.BuildAsync(request, root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var extent = request.Extent != GitCommitFileCoverage.Unknown ? request.Extent : add.Plan.Extent;
-        entry = entry with { Facts = inspection.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
-        entry = entry with { Aliases = GetAliases(add), IsOldCommit = request.HubModel?.IsOldCommit == true };
+        var completeness = request.Extent != CommitCompleteness.Unknown ? request.Extent : add.Plan.Extent;
+        entry = entry with
+        {
+            WeightMetadata = inspection.WeightMetadata,
+            Origin = add.Origin,
+            ProofHash = proof.Hash,
+            Completeness = completeness,
+            Aliases = GetAliases(add),
+            IsOldCommit = request.HubModel?.IsOldCommit == true,
+        };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
                 .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
-        if (extent == GitCommitFileCoverage.Unconfirmed)
+        if (completeness == CommitCompleteness.Unconfirmed)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
@@ -69,7 +76,7 @@ internal sealed class ModelPublisher(
             if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
             await CatalogueAsync(key, entry, request, root, model, cancellation);
         }
-        store.Ingest.Delete(add.TorrentName);
+        store.ImportHashes.Delete(add.TorrentName);
         return (entry, notes);
     }
 
@@ -93,7 +100,7 @@ internal sealed class ModelPublisher(
     private Task HoldAsync(ValidatedModelMetadata content, AddModelRequest request, string root, HashedModel model) =>
         request.Donation is { } donation
             ? replica.IngestAsync(content, donation, root)
-            : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
+            : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.Fingerprint)]);
 
     /// <summary>
     /// Starts seeding before it catalogues or proposes the model, so that no node looks for data that is not there yet.

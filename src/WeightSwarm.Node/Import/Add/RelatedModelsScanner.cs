@@ -46,5 +46,5 @@ internal static class RelatedModelsScanner
     }
 
     public static ModelInspectionResult AddTo(ModelInspectionResult inspection, FolderScanResult scan, string name) =>
-        inspection with { Facts = inspection.Facts with { Related = Read(scan, name) } };
+        inspection with { WeightMetadata = inspection.WeightMetadata with { Related = Read(scan, name) } };
 }

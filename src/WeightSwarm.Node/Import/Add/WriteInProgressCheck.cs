@@ -58,7 +58,7 @@ internal sealed class WriteInProgressCheck(Clock clock)
         }
     }
 
-    private static ControlException CreateChangedError(string reason) => new(
+    private static CommandException CreateChangedError(string reason) => new(
         CommandExitCode.VerificationFailed, "changed",
         $"{reason}; nothing was catalogued: wait for the writing to finish, then add it again");
 }

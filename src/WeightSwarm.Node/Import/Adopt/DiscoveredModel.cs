@@ -107,7 +107,7 @@ public sealed record DiscoveredModel
             IsPlain = false,
             IsCompleteCommit = false,
             Revision = GitCommitProofVerifier.GetCommitId(Revision) is { } commit
-                ? FileSubsetRevisionNamer.GetRevision(commit, files.Select(file => file.Path)) : "",
+                ? PartialCommitRevision.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
 }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class DiscoveredModelSharer(
-    ModelAdder adder, LocalModelCatalogueMatcher matcher, PartialModelSharer parts, NodeStore store, StateFolder state,
+    ModelAdder adder, LocalModelCatalogueMatcher matcher, LocalSliceSeeder parts, NodeStore store, StateFolder state,
     SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
 {
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
@@ -24,7 +24,7 @@ internal sealed class DiscoveredModelSharer(
     /// Starts sharing a model; the result is on disk on return. The caller must be able to read the files. A non-empty
     /// licence overrides the model's own. If cancelled, nothing is shared.
     /// </summary>
-    /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
+    /// <exception cref="CommandException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
         DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
         Action<string> phase, CancellationToken cancellation)
@@ -65,7 +65,7 @@ internal sealed class DiscoveredModelSharer(
                 },
                 progress, phase, cancellation);
         if (model.Name.Length == 0)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "no-name",
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>Whether a local model is known not to be public, and its licence on Hugging Face.</summary>
 /// <param name="PrivateReason">Why the model is not public, as a phrase to follow its name; may be empty.</param>
 /// <param name="Licence">The SPDX identifier that Hugging Face gives for the model's commit; may be empty.</param>
-internal sealed record ModelPrivacyResult(string PrivateReason = "", string Licence = "");
+internal sealed record ModelAccessInfo(string PrivateReason = "", string Licence = "");
 
 /// <summary>
 /// Finds the local models that are known not to be public: those from a private WeightSwarm network that this node
@@ -29,7 +29,7 @@ internal sealed class KnownPrivateModelCheck(
     /// need a licence are looked up, because Hugging Face then does not distinguish private repositories from deleted
     /// ones.
     /// </summary>
-    public async Task<ModelPrivacyResult[]> CheckAsync(
+    public async Task<ModelAccessInfo[]> CheckAsync(
         IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,
         CancellationToken cancellation)
     {
@@ -38,7 +38,7 @@ internal sealed class KnownPrivateModelCheck(
             .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == CatalogueSubmissionRestriction.Private)
             .ToList();
         var results = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
-            ? new ModelPrivacyResult("comes from a private network") : new ModelPrivacyResult()).ToArray();
+            ? new ModelAccessInfo("comes from a private network") : new ModelAccessInfo()).ToArray();
         // Licences are a convenience, so on a machine that is offline they share one timeout.
         using var licenceTimeout = new CancellationTokenSource(_timeout, clock.Time);
         await Parallel.ForAsync(
@@ -64,14 +64,14 @@ internal sealed class KnownPrivateModelCheck(
     private static bool IsFromHub(DiscoveredModel model) =>
         model.Source.Length == 0 || PrivateModelDetector.IsPublicHost(model.Source.Split('/')[0]);
 
-    private async Task<ModelPrivacyResult> QueryHubAsync(
+    private async Task<ModelAccessInfo> QueryHubAsync(
         string name, string? commit, SurveyRequest request, CancellationToken timeout, CancellationToken cancellation)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation);
-        var access = new ModelPrivacyResult();
+        var access = new ModelAccessInfo();
         try
         {
-            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, web.Number);
+            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, web.Loopback);
             var network = request.Proxy is { } proxy
                 ? options.WithCallerProxy(new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy))
                 : options;
@@ -81,7 +81,7 @@ internal sealed class KnownPrivateModelCheck(
                     MaxAttempts = 1,
                 };
             var model = await ReadAsync("");
-            if (model.IsGated) access = new ModelPrivacyResult("is gated on Hugging Face");
+            if (model.IsGated) access = new ModelAccessInfo("is gated on Hugging Face");
             if (commit is null) return access;
             // The licence may have changed since the cached commit.
             if (model.Commit != commit) model = await ReadAsync(commit);
@@ -95,9 +95,9 @@ internal sealed class KnownPrivateModelCheck(
                 return HuggingFaceJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
             }
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
-            return e.Code == "private" ? new ModelPrivacyResult("is a private repository on Hugging Face") : access;
+            return e.Code == "private" ? new ModelAccessInfo("is a private repository on Hugging Face") : access;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

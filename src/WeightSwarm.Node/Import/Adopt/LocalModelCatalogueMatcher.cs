@@ -21,12 +21,12 @@ internal sealed class LocalModelCatalogueMatcher(
     /// <param name="Entry">A catalogued model.</param>
     /// <param name="Health">Null if only other nodes track the model's health.</param>
     /// <param name="Held">Number of its slices that this node holds.</param>
-    private sealed record CatalogueItem(Entry Entry, ModelHealth? Health, int Held);
+    private sealed record EntryWithHealth(Entry Entry, ModelHealth? Health, int Held);
 
     private sealed record Match(Entry? Entry, LocallyAvailableModelFiles? Partial = null);
 
     /// <summary>Returns the sharing status of each model found on this machine.</summary>
-    /// <exception cref="ControlException">This node has no network.</exception>
+    /// <exception cref="CommandException">This node has no network.</exception>
     public async Task<ImmutableArray<DiscoveredModelStatus>> RunAsync(
         IReadOnlyCollection<DiscoveredModel> models, CancellationToken cancellation)
     {
@@ -68,22 +68,22 @@ internal sealed class LocalModelCatalogueMatcher(
             model, catalogue, await IndexByHashAsync([model], catalogue, cancellation), cancellation);
     }
 
-    private Task<List<CatalogueItem>> ListAsync(CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
+    private Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
     {
         if (core.View is not { } view) return [];
         var healths = HealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
-        return view.Models.Select(model => model.Entry).Where(entry => entry.Active).Select(entry => new CatalogueItem(
+        return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
             entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(core, entry.ModelId))).ToList();
     }, cancellation);
 
     private static int CountHeldSlices(SwarmCore core, Hash256 model) => core.Held.GetValueOrDefault(model)?.Count ?? 0;
 
     private async Task<Match> FindAsync(
-        DiscoveredModel model, List<CatalogueItem> catalogue, ILookup<string, Entry> byHash,
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, Entry> byHash,
         CancellationToken timeoutToken, CancellationToken cancellation)
     {
         var same = FindSameCommit(model, catalogue)?.Entry;
-        if (same is { Extent: GitCommitFileCoverage.Commit } && model.IsCompleteCommit) return new Match(same);
+        if (same is { Completeness: CommitCompleteness.Commit } && model.IsCompleteCommit) return new Match(same);
         try
         {
             // Without a manifest no holder is reachable, and this may be the last copy.
@@ -99,7 +99,7 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     private async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
-        DiscoveredModel model, List<CatalogueItem> catalogue, ILookup<string, Entry> byHash,
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, Entry> byHash,
         CancellationToken cancellation)
     {
         // Many revisions can have the same weights, so the likeliest come first.
@@ -133,7 +133,7 @@ internal sealed class LocalModelCatalogueMatcher(
     /// SHA-256.
     /// </summary>
     private async Task<ILookup<string, Entry>> IndexByHashAsync(
-        IEnumerable<DiscoveredModel> models, List<CatalogueItem> catalogue, CancellationToken cancellation)
+        IEnumerable<DiscoveredModel> models, List<EntryWithHealth> catalogue, CancellationToken cancellation)
     {
         var files = models.Where(model => FindSameCommit(model, catalogue) is null).SelectMany(GetLargestFileIfHashed)
             .ToList();
@@ -152,14 +152,14 @@ internal sealed class LocalModelCatalogueMatcher(
     private static IEnumerable<DiscoveredModelFile> GetLargestFileIfHashed(DiscoveredModel model) =>
         model.Files.OrderByDescending(file => file.Bytes).Take(1).Where(file => file.Sha256.Length > 0);
 
-    private static CatalogueItem? FindSameCommit(DiscoveredModel model, List<CatalogueItem> catalogue) =>
+    private static EntryWithHealth? FindSameCommit(DiscoveredModel model, List<EntryWithHealth> catalogue) =>
         catalogue.Find(listed => IsSameRevision(listed.Entry, model) && HasSameSize(listed.Entry, model));
 
     private static bool IsSameRevision(Entry entry, DiscoveredModel model) =>
         entry.Revision == model.Revision && HasSameName(entry, model);
 
     private DiscoveredModelStatus GetStatus(
-        DiscoveredModel model, CatalogueItem? listed, LocallyAvailableModelFiles? part)
+        DiscoveredModel model, EntryWithHealth? listed, LocallyAvailableModelFiles? part)
     {
         if (listed is null)
             return new DiscoveredModelStatus(

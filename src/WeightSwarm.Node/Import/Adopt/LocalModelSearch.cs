@@ -7,11 +7,11 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// A folder that was searched for another program's models. <c>Problem</c> says why it could not be read; it is empty
 /// if the folder was read or does not exist.
 /// </summary>
-public sealed record SearchedToolCache(ToolCacheFolder Store, string Problem);
+public sealed record ToolCacheSearchStatus(ToolCacheFolder Store, string Problem);
 
 /// <summary>The models found on this machine, folder by folder, and every folder that was searched.</summary>
 public sealed record LocalModelSearchResult(
-    ImmutableArray<DiscoveredModel> Models, ImmutableArray<SearchedToolCache> Stores);
+    ImmutableArray<DiscoveredModel> Models, ImmutableArray<ToolCacheSearchStatus> Stores);
 
 /// <summary>
 /// Finds the models that programs store on this machine. Only lists folders and reads small files and weight headers;
@@ -24,13 +24,13 @@ public static class LocalModelSearch
         IReadOnlyCollection<ToolCacheFolder> stores, CancellationToken cancellation = default)
     {
         var models = ImmutableArray.CreateBuilder<DiscoveredModel>();
-        var searched = ImmutableArray.CreateBuilder<SearchedToolCache>();
+        var searched = ImmutableArray.CreateBuilder<ToolCacheSearchStatus>();
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var store in stores.Select(store => store with { LmStudioRoot = FindLmStudioRoot(store, stores) }))
         {
             if (!seen.Add(ModelLocation.Resolve(store.Path))) continue;
             var problem = GetReadError(store.Path);
-            searched.Add(new SearchedToolCache(store, problem));
+            searched.Add(new ToolCacheSearchStatus(store, problem));
             if (problem.Length > 0 || !Path.Exists(store.Path)) continue;
             foreach (var model in ModelFolderSearch.FindModels(store, cancellation))
                 if (seen.Add($"{ModelLocation.Resolve(model.Path)}\n{model.Name}"))

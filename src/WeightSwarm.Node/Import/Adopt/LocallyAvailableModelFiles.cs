@@ -44,7 +44,7 @@ internal sealed record LocallyAvailableModelFiles(
     public SliceSet GetSlices(IEnumerable<string>? among = null)
     {
         var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
-        var files = ModelDiskLayout.CreateUncut(Content.Metainfo);
+        var files = ModelDiskLayout.CreateWhole(Content.Metainfo);
         return SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice =>
         {
             var (first, count) = Entry.GetPieceRange(slice);

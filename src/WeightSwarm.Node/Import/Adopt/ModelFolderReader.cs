@@ -36,14 +36,14 @@ internal static class ModelFolderReader
             return found with
             {
                 Revision = plan.Revision,
-                IsCompleteCommit = plan.Extent == GitCommitFileCoverage.Commit,
+                IsCompleteCommit = plan.Extent == CommitCompleteness.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
                 Files = ListFiles(plan.Scan, source.Commit),
                 Missing =
                     [.. inspection.MissingShards.Union(
                         HuggingFaceCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
-                HasWeights = inspection.Facts.ShardsExpected > 0,
+                HasWeights = inspection.WeightMetadata.ShardsExpected > 0,
                 Problem = inspection.Errors.IsEmpty ? "" : $"broken: {inspection.Errors[0]}",
             };
 
@@ -52,7 +52,7 @@ internal static class ModelFolderReader
                     HuggingFaceCache.GetBlobName(unfinished))
                 ?? "one of its files";
         }
-        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             return found with { Problem = e.Message, HasWeights = true };
         }

@@ -35,7 +35,7 @@ internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origi
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the server's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(
-        HubConnectionInfo access, string model, string commit, IReadOnlyList<string> paths, string folder,
+        HuggingFaceConnection access, string model, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -70,7 +70,7 @@ internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origi
             ? MaxRateLimitedAttempts : MaxAttempts;
 
     private async Task<GitRemote> CreateRemoteAsync(
-        HubConnectionInfo access, string model, CancellationToken cancellation)
+        HuggingFaceConnection access, string model, CancellationToken cancellation)
     {
         var url = access.Server.GetGitUrl(model);
         var router = HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));

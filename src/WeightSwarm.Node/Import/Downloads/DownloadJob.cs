@@ -5,12 +5,12 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
-internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo access) : IDisposable
+internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection access) : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
     private volatile CancellationTokenSource _accessChanged = new();
-    private volatile HubConnectionInfo _access = access;
+    private volatile HuggingFaceConnection _access = access;
 
     public StoredDownloadJob Stored { get; set; } = stored;
 
@@ -30,7 +30,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     public AddModelResult? Added { get; set; }
 
     /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
-    public HubLookupResult? Found { get; set; }
+    public HuggingFaceLookupResult? Found { get; set; }
 
     public CancellationToken Cancelled => _cancelled.Token;
 
@@ -38,7 +38,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     /// The server, access token and proxy used for the download; unused if the source is a torrent. A later <c>add</c>
     /// command can replace them.
     /// </summary>
-    public HubConnectionInfo Access => _access;
+    public HuggingFaceConnection Access => _access;
 
     /// <summary>Cancelled when <see cref="Access"/> is replaced. Read it first, or a change may be missed.</summary>
     public CancellationToken AccessChanged => _accessChanged.Token;
@@ -57,7 +57,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     /// <summary>
     /// Switches to another server, token or proxy, and signals <see cref="AccessChanged"/>. Not thread-safe.
     /// </summary>
-    public void SetAccess(HubConnectionInfo replacement)
+    public void SetAccess(HuggingFaceConnection replacement)
     {
         var earlier = _accessChanged;
         _access = replacement;
@@ -75,10 +75,10 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HubConnectionInfo ac
     }
 
     /// <summary>Why the daemon stopped the job; null if it did not, or if the user cancelled the job.</summary>
-    public ControlException? CancelReason { get; private set; }
+    public CommandException? CancelReason { get; private set; }
 
     /// <summary>Cancels the job unless it is finished, and waits for it to end.</summary>
-    public async Task StopAsync(ControlException? reason)
+    public async Task StopAsync(CommandException? reason)
     {
         if (IsFinished) return;
         CancelReason = reason;

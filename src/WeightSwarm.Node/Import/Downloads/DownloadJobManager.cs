@@ -56,14 +56,14 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
         _donations = new DownloadStorageSelector(ledger, identical);
         var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
-        Lookups = new HubLookupRunner(this, planner, _donations, commits, inbox, clock);
+        Lookups = new HuggingFaceLookupRunner(this, planner, _donations, commits, inbox, clock);
         var huggingFace = new HuggingFaceDownloader(
             options, store, ledger, origins, identical, bandwidth, traffic, clock);
         _runner = new DownloadJobRunner(huggingFace, torrents, ledger, origins, adder, clock);
     }
 
     /// <summary>Looks up models on Hugging Face or a mirror, and starts their download jobs.</summary>
-    internal HubLookupRunner Lookups { get; }
+    internal HuggingFaceLookupRunner Lookups { get; }
 
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
     internal IEnumerable<string> Fetching =>
@@ -76,7 +76,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     public IEnumerable<DownloadJobWarning> Warnings => _jobs.Values.Select(GetWarning).OfType<DownloadJobWarning>();
 
     /// <summary>Plans how to add a torrent, using metadata fetched from peers. Starts no download or job.</summary>
-    /// <exception cref="ControlException">The torrent is unavailable or may not be added.</exception>
+    /// <exception cref="CommandException">The torrent is unavailable or may not be added.</exception>
     internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
         var plan = await _torrents.PlanAsync(request, cancellation);
@@ -97,20 +97,20 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     }
 
     /// <summary>Starts downloading a torrent, or returns the job that is already doing so.</summary>
-    /// <exception cref="ControlException">No donated folder has enough free space.</exception>
+    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
     internal Task<DownloadJob> StartAsync(
         TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
         CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List),
-        new HubConnectionInfo(plan.Magnet, Token: "", ProxyEnvironmentVariables.None), lookup: null, cancellation);
+        new HuggingFaceConnection(plan.Magnet, Token: "", ProxyEnvironmentVariables.None), lookup: null, cancellation);
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
-    /// <exception cref="ControlException">There is no such job.</exception>
+    /// <exception cref="CommandException">There is no such job.</exception>
     internal async Task CancelAsync(string name)
     {
         var job = _jobs.Values.LastOrDefault(
             job => FormattableString.Invariant($"{job.Number}") == name
                 || ModelReference.Parse(name).Name.Equals(job.Stored.Model, StringComparison.OrdinalIgnoreCase))
-            ?? throw new ControlException(
+            ?? throw new CommandException(
                 CommandExitCode.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
@@ -164,7 +164,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     /// <summary>Starts a job that fetches a model's metadata, or returns an identical job that is running.</summary>
     internal async Task<DownloadJob> StartLookupAsync(
-        StoredDownloadJob wanted, HubConnectionInfo access, bool isPreview,
+        StoredDownloadJob wanted, HuggingFaceConnection access, bool isPreview,
         Func<DownloadJob, CancellationToken, Task> work, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
@@ -187,7 +187,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// </summary>
     internal async Task<DownloadJob> StartAsync(
         StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
-        HubConnectionInfo access, DownloadJob? lookup, CancellationToken cancellation)
+        HuggingFaceConnection access, DownloadJob? lookup, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
@@ -219,7 +219,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// <summary>
     /// Switches a running download to the server, token and proxy of a later <c>add</c> of the same model.
     /// </summary>
-    private void SwitchAccess(DownloadJob job, HubConnectionInfo access)
+    private void SwitchAccess(DownloadJob job, HuggingFaceConnection access)
     {
         var current = job.Access;
         // A token is kept only for the server that it was given for.
@@ -241,7 +241,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
             entry => entry.Active && entry.Model == model && entry.Revision == revision);
-        return (known, known is not null && ModelSourcePeerFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty);
+        return (known, known is not null && ModelSourceFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty);
     }
 
     private static DownloadJobWarning? GetWarning(DownloadJob job) =>
@@ -256,11 +256,11 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         var job = new DownloadJob(stored, stored.RestoreAccess());
         if (stored.Exit != 0)
-            job.Fail(new ControlException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
+            job.Fail(new CommandException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
         return job;
     }
 
-    private DownloadJob StartJob(StoredDownloadJob stored, HubConnectionInfo access, CancellationToken stopping)
+    private DownloadJob StartJob(StoredDownloadJob stored, HuggingFaceConnection access, CancellationToken stopping)
     {
         var job = new DownloadJob(stored, access);
         return StartJob(
@@ -298,17 +298,17 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // The job resumes at the next start.
-            job.Fail(new ControlException(
+            job.Fail(new CommandException(
                 CommandExitCode.Incomplete, "stopped",
                 $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
         }
         catch (OperationCanceledException)
         {
-            job.Fail(new ControlException(CommandExitCode.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
+            job.Fail(new CommandException(CommandExitCode.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
         }
-        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
-            Fail(job, e as ControlException ?? new ControlException(
+            Fail(job, e as CommandException ?? new CommandException(
                 DiskErrorClassifier.IsNoSpace(e) ? CommandExitCode.NoSpace : CommandExitCode.Failure, "disk",
                 e.Message));
         }
@@ -316,13 +316,13 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         {
             // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
             LogUnexpected(job.Stored.Model, e);
-            Fail(job, new ControlException(
+            Fail(job, new CommandException(
                 CommandExitCode.Failure, "failure",
                 $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
         }
     }
 
-    private void Fail(DownloadJob job, ControlException problem)
+    private void Fail(DownloadJob job, CommandException problem)
     {
         if (!job.IsPreview) LogFailed(job.Stored.Model, problem.Message);
         try

@@ -25,7 +25,7 @@ internal sealed class DownloadJobRunner(
     /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
     /// days. The caller must cancel the wait and call again when the job's server, token or proxy changes.
     /// </summary>
-    /// <exception cref="ControlException">The job's folder is no longer donated.</exception>
+    /// <exception cref="CommandException">The job's folder is no longer donated.</exception>
     public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
     {
         var donation = await WaitForDonationAsync(job, cancellation);
@@ -36,7 +36,7 @@ internal sealed class DownloadJobRunner(
     }
 
     /// <summary>Downloads and adds the model, waiting while the disk is offline or full.</summary>
-    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
     public async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
@@ -81,7 +81,7 @@ internal sealed class DownloadJobRunner(
             folder.Delete();
             return result;
         }
-        catch (ControlException e) when (e.Code == DonationReturnedCode)
+        catch (CommandException e) when (e.Code == DonationReturnedCode)
         {
             folder.Delete();
             throw;
@@ -96,7 +96,7 @@ internal sealed class DownloadJobRunner(
     private void CheckDonation(DownloadJob job)
     {
         if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Refused, DonationReturnedCode,
             $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
             "to download it elsewhere");
@@ -106,7 +106,7 @@ internal sealed class DownloadJobRunner(
     {
         while (true)
         {
-            var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
+            var status = ledger.GetStatus(job.Stored.Donation) ?? throw new CommandException(
                 CommandExitCode.Failure, "donation-gone",
                 $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
                 "to download it elsewhere");
@@ -148,12 +148,12 @@ internal sealed class DownloadJobRunner(
                     },
                     cancellation);
             }
-            catch (ControlException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
+            catch (CommandException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
             {
                 // A file shared with another model looks changed when it gains or loses a hard link.
                 await DelayAsync(cancellation);
             }
-            catch (ControlException e) when (e.Code == "no-charter")
+            catch (CommandException e) when (e.Code == "no-charter")
             {
                 // After a start, it takes a while to receive the network rules from another node.
                 job.Progress.SetWaiting(e.Message);

@@ -12,7 +12,7 @@ internal sealed class DownloadStorageSelector(DonationLedger ledger, IdenticalFi
     /// <summary>
     /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>).
     /// </summary>
-    /// <exception cref="ControlException">No donated folder has enough free space.</exception>
+    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
     public Donation Choose(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
     {
         var present = ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsWritable: true })
@@ -28,7 +28,7 @@ internal sealed class DownloadStorageSelector(DonationLedger ledger, IdenticalFi
             .FirstOrDefault();
         if (best is not null) return best.Donation;
         var maxFreeBytes = present.Select(GetUsableBytes).DefaultIfEmpty(0).Max();
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NoSpace, "no-room",
             $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
                 ? "this node has no donated folder to store it in"

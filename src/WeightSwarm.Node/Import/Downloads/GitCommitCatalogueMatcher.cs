@@ -20,7 +20,7 @@ internal sealed class GitCommitCatalogueMatcher(
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
     /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
-    /// <exception cref="ControlException">This node has no network.</exception>
+    /// <exception cref="CommandException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         var seenMs = await inbox.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
@@ -31,8 +31,8 @@ internal sealed class GitCommitCatalogueMatcher(
                     && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
                     && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
                 .Select(entry => (
-                    Entry: entry, Holders: ModelSourcePeerFinder.GetHolders(core, entry.ModelId),
-                    IsAvailable: ModelSourcePeerFinder.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
+                    Entry: entry, Holders: ModelSourceFinder.GetHolders(core, entry.ModelId),
+                    IsAvailable: ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
                 .OrderByDescending(found => found.IsAvailable).ToList(),
             cancellation);
         foreach (var (entry, holders, isAvailable) in entries)
@@ -59,11 +59,11 @@ internal sealed class GitCommitCatalogueMatcher(
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        foreach (var entry in plan.Partial) await RecordAsync(entry, GitCommitFileCoverage.Selection, cancellation);
+        foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCompleteness.Selection, cancellation);
         if (plan.IsPreserved
-            && plan.Known is { Extent: GitCommitFileCoverage.Unknown or GitCommitFileCoverage.Unconfirmed } known)
+            && plan.Known is { Completeness: CommitCompleteness.Unknown or CommitCompleteness.Unconfirmed } known)
         {
-            var extent = plan.IsCompleteCommit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection;
+            var extent = plan.IsCompleteCommit ? CommitCompleteness.Commit : CommitCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
         }
 
@@ -108,13 +108,13 @@ internal sealed class GitCommitCatalogueMatcher(
     private static IEnumerable<Entry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
         (core.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
 
-    private async Task<Entry> RecordAsync(Entry entry, GitCommitFileCoverage extent, CancellationToken cancellation)
+    private async Task<Entry> RecordAsync(Entry entry, CommitCompleteness extent, CancellationToken cancellation)
     {
-        if (entry.Extent == extent) return entry;
+        if (entry.Completeness == extent) return entry;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id))
             return entry;
-        entry = entry with { Extent = extent };
+        entry = entry with { Completeness = extent };
         await catalogue.WriteAsync(key, entry, cancellation);
         return entry;
     }
@@ -126,8 +126,8 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // An entry already compared with the commit's file list can lack only small files that contained a secret.
-        var wasCompared = entry.Extent == GitCommitFileCoverage.Commit
-            || entry.Extent == GitCommitFileCoverage.Selection
+        var wasCompared = entry.Completeness == CommitCompleteness.Commit
+            || entry.Completeness == CommitCompleteness.Selection
             && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())

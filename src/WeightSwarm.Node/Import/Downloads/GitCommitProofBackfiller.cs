@@ -26,7 +26,7 @@ internal sealed class GitCommitProofBackfiller(
     /// from the server that the model is being added from. Returns a note for the user, or an empty string.
     /// </summary>
     public async Task<string> AddAsync(
-        HuggingFaceAddPlan plan, HubConnectionInfo access, CancellationToken cancellation)
+        HuggingFaceAddPlan plan, HuggingFaceConnection access, CancellationToken cancellation)
     {
         if (plan.Known is not { ProofHash: null } entry ||
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";

@@ -39,7 +39,7 @@ internal sealed record HuggingFaceAddPlan(
     public bool IsCompleteCommit => Revision == Model.Commit;
 
     /// <summary>Selects the files and determines the name and licence.</summary>
-    /// <exception cref="ControlException">No files are selected, or the licence is invalid.</exception>
+    /// <exception cref="CommandException">No files are selected, or the licence is invalid.</exception>
     public static HuggingFaceAddPlan Create(
         HuggingFaceAddRequest request, HuggingFaceModelReference choice, HuggingFaceModel model)
     {
@@ -52,10 +52,10 @@ internal sealed record HuggingFaceAddPlan(
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
-                throw ControlException.Usage(
+                throw CommandException.Usage(
                     "unsuitable", $"{model.Name} has conflicting paths: {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
-            throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
+            throw CommandException.Usage("empty", $"{model.Name} has no data to preserve");
         var (listed, licenceProblem) = GetLicence(model);
         var given = AddModelPlan.ParseLicence(request.Licence);
         if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
@@ -73,7 +73,7 @@ internal sealed record HuggingFaceAddPlan(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
                 $"{modelFiles.Length} files; to get them all, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
-            : FileSubsetRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
+            : PartialCommitRevision.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
         { LicenceProblem = licenceProblem };
@@ -95,7 +95,7 @@ internal sealed record HuggingFaceAddPlan(
         if (choice.Tag.Length > 0) selected.UnionWith(SelectByTag(choice, paths));
         if (selected.Count == 0) selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
-            : throw ControlException.Usage(
+            : throw CommandException.Usage(
                 "no-such-file",
                 $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
     }
@@ -104,7 +104,7 @@ internal sealed record HuggingFaceAddPlan(
     {
         if (CompanionFileFinder.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
         var tags = GgufQuantisationSelector.ListTags(paths);
-        throw ControlException.Usage(
+        throw CommandException.Usage(
             "no-such-file",
             $"{choice.Model} has no quantisation '{choice.Tag}'; " + (tags.IsEmpty
                 ? $"it has no GGUF files, so add {choice.Model}, or {choice.Model}@NAME for a branch or tag"
@@ -116,7 +116,7 @@ internal sealed record HuggingFaceAddPlan(
     {
         var globs = request.Files.Select(ParseGlob).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "no-such-file",
                 $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
@@ -130,7 +130,7 @@ internal sealed record HuggingFaceAddPlan(
         }
         catch (ArgumentException e)
         {
-            throw ControlException.Usage("bad-pattern", e.Message);
+            throw CommandException.Usage("bad-pattern", e.Message);
         }
     }
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
 /// <param name="Plan">The files to add.</param>
 /// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
-internal sealed record HubLookupResult(HuggingFaceAddPlan Plan, HubConnectionInfo Access)
+internal sealed record HuggingFaceLookupResult(HuggingFaceAddPlan Plan, HuggingFaceConnection Access)
 {
     /// <summary>The download job; null for a preview, or if the network already has the model.</summary>
     public DownloadJob? Download { get; init; }
@@ -24,22 +24,22 @@ internal sealed class HuggingFaceAddPlanner(
     private const long RefsTimeoutMs = 5_000;
 
     /// <summary>Returns the model and the Hugging Face server that a request names, without network access.</summary>
-    /// <exception cref="ControlException">The name is not a model, or the server is not allowed.</exception>
+    /// <exception cref="CommandException">The name is not a model, or the server is not allowed.</exception>
     public HuggingFaceModelReference Parse(HuggingFaceAddRequest request) =>
-        HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Number)
+        HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Loopback)
             .WithRevision(request.Revision);
 
     /// <summary>
     /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. For
     /// <paramref name="waitForRateLimit"/>, see <see cref="HuggingFaceClient.WaitForRateLimit"/>.
     /// </summary>
-    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
-    public async Task<HubLookupResult> LookUpAsync(
+    /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
+    public async Task<HuggingFaceLookupResult> LookUpAsync(
         HuggingFaceAddRequest request, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
         CancellationToken cancellation)
     {
         var choice = Parse(request);
-        var access = new HubConnectionInfo(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
+        var access = new HuggingFaceConnection(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
         using var client = CreateClient(choice, access, waitForRateLimit);
         using var refsClient = CreateRefsClient(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
@@ -50,13 +50,13 @@ internal sealed class HuggingFaceAddPlanner(
         plan = await commits.CompareAsync(plan, cancellation);
         if (plan.Known is null)
             await adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
-        return !client.IsTokenRejected ? new HubLookupResult(plan, access) : new HubLookupResult(
+        return !client.IsTokenRejected ? new HuggingFaceLookupResult(plan, access) : new HuggingFaceLookupResult(
             plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) },
             access with { Token = "" });
     }
 
     /// <summary>Asks Hugging Face or its mirror which other models the model being added depends on.</summary>
-    public async Task<RelatedModels> GetRelatedAsync(HubLookupResult found, CancellationToken cancellation)
+    public async Task<RelatedModels> GetRelatedAsync(HuggingFaceLookupResult found, CancellationToken cancellation)
     {
         using var client = CreateClient(found.Plan.Choice, found.Access, waitForRateLimit: null);
         return await new HuggingFaceDependencyReader(client, found.Plan.Choice.Hub, clock)
@@ -77,7 +77,7 @@ internal sealed class HuggingFaceAddPlanner(
             await client.CheckAccessAsync(
                 origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
         }
-        catch (ControlException e) when (e.Code != "gated")
+        catch (CommandException e) when (e.Code != "gated")
         {
             // The download retries other failures, and reports them.
         }
@@ -86,7 +86,7 @@ internal sealed class HuggingFaceAddPlanner(
     // A user is waiting, so a request gets one short attempt. A rate limit is still waited out: without the branches,
     // an old commit could become main.
     private HuggingFaceClient CreateRefsClient(
-        HuggingFaceModelReference choice, HubConnectionInfo access,
+        HuggingFaceModelReference choice, HuggingFaceConnection access,
         Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
         new(
             choice, access.Token, options.WithCallerProxy(access.Proxy),
@@ -97,7 +97,7 @@ internal sealed class HuggingFaceAddPlanner(
         };
 
     private HuggingFaceClient CreateClient(
-        HuggingFaceModelReference choice, HubConnectionInfo access,
+        HuggingFaceModelReference choice, HuggingFaceConnection access,
         Func<TimeSpan, CancellationToken, Task>? waitForRateLimit) =>
         new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => origins.Timings, clock)
         {

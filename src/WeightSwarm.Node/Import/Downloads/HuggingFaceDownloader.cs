@@ -39,7 +39,7 @@ internal sealed class HuggingFaceDownloader(
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
             HubModel = model,
-            Extent = stored.Revision == model.Commit ? GitCommitFileCoverage.Commit : GitCommitFileCoverage.Selection,
+            Extent = stored.Revision == model.Commit ? CommitCompleteness.Commit : CommitCompleteness.Selection,
             FetchProof = (commit, paths, ended) => _commits.FetchAsync(
                 job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
                 job.Progress.SetWaiting, ended),
@@ -58,22 +58,22 @@ internal sealed class HuggingFaceDownloader(
         WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
 
     private async Task FetchFilesAsync(
-        DownloadAttempt attempt, HubConnectionInfo access, HuggingFaceModel model, string filesUrl,
+        DownloadAttempt attempt, HuggingFaceConnection access, HuggingFaceModel model, string filesUrl,
         CancellationToken cancellation)
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
         var origin = WebSeedUrl.Parse(filesUrl, out var fault)
-            ?? throw ControlException.Usage("bad-hub", $"'{filesUrl}' {fault}");
+            ?? throw CommandException.Usage("bad-hub", $"'{filesUrl}' {fault}");
         var files = new WebSeedFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
         using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
         var key = new ImportHashCacheKey(
             job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
             model.Files.Length > 1);
-        using var verifier = new DownloadVerifier(store.Ingest, key);
+        using var verifier = new DownloadVerifier(store.ImportHashes, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
-        var share = new HubDownloadBandwidth(traffic.AddHubBytes, clock.Time);
-        var source = new HubRangeFetcher(
+        var share = new HuggingFaceBandwidthShare(traffic.AddHubBytes, clock.Time);
+        var source = new HuggingFaceRangeFetcher(
             new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
             origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
             new HttpRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },

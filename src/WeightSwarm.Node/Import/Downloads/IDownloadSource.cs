@@ -12,7 +12,7 @@ internal interface IDownloadSource
     bool NeedsToken(DownloadJob job, ModelDownloadFolder folder);
 
     /// <summary>Downloads the files that are still missing, and returns the request that adds the model.</summary>
-    /// <exception cref="ControlException">The model is unavailable, or the download folder has disappeared.</exception>
+    /// <exception cref="CommandException">The model is unavailable, or the download folder has disappeared.</exception>
     Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation);
 }
 
@@ -25,7 +25,7 @@ internal sealed record DownloadAttempt(
     DownloadJob Job, Donation Donation, ModelDownloadFolder Folder, Func<long, Task<SpaceReservation>> ReserveAsync,
     Action CheckCanContinue)
 {
-    public ControlException CreateFolderGoneError() => new(
+    public CommandException CreateFolderGoneError() => new(
         CommandExitCode.Failure, "download-gone",
         $"the partial download of {Job.Stored.Model} has disappeared from '{Folder.Path}': add it again");
 

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, ModelDownloadFolder folder, HubRangeFetcher source, DownloadedRangeLog log,
+    HuggingFaceModel model, ModelDownloadFolder folder, HuggingFaceRangeFetcher source, DownloadedRangeLog log,
     ConcurrentDictionary<(int File, int Range), long> partialRanges, DownloadVerifier check,
     DownloadJobProgress progress, Action checkCanContinue)
 {
@@ -47,7 +47,7 @@ internal sealed class ModelDownload(
     }
 
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
-    /// <exception cref="ControlException">The server rejects a file or keeps sending corrupt data.</exception>
+    /// <exception cref="CommandException">The server rejects a file or keeps sending corrupt data.</exception>
     public async Task RunAsync(SpaceReservation reservation, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -165,7 +165,7 @@ internal sealed class ModelDownload(
             File.Delete(GetPath(file));
             log.Forget(file);
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
-                throw new ControlException(
+                throw new CommandException(
                     CommandExitCode.VerificationFailed, "wrong-bytes",
                     $"the data that Hugging Face sends for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");

@@ -38,7 +38,7 @@ internal sealed record StoredDownloadJob(
     /// The <c>add</c> command's arguments if this job only looks up metadata; null for a download. A lookup job has no
     /// donated folder or size, and its model and revision are as the user typed them.
     /// </summary>
-    public StoredHubLookup? Lookup { get; init; }
+    public StoredHuggingFaceLookup? Lookup { get; init; }
 
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
@@ -47,7 +47,7 @@ internal sealed record StoredDownloadJob(
     private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
 
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
-        ?? throw new ControlException(CommandExitCode.Failure, "bad-job", fault);
+        ?? throw new CommandException(CommandExitCode.Failure, "bad-job", fault);
 
     /// <summary>Returns the job's download folder within a donated folder.</summary>
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
@@ -59,13 +59,13 @@ internal sealed record StoredDownloadJob(
             && Key == other.Key;
 
     /// <summary>Returns a copy with the given download server and proxy, but without their credentials.</summary>
-    public StoredDownloadJob WithAccess(HubConnectionInfo access) => this with
+    public StoredDownloadJob WithAccess(HuggingFaceConnection access) => this with
     {
         Hub = access.Hub,
         Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
     };
 
     /// <summary>Returns the job's saved download server and proxy, which have no credentials.</summary>
-    public HubConnectionInfo RestoreAccess() =>
+    public HuggingFaceConnection RestoreAccess() =>
         new(Hub, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
 }

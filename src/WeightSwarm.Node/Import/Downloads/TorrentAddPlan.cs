@@ -34,7 +34,7 @@ internal sealed record TorrentAddPlan(
     public static void Validate(TorrentAddRequest request, string torrentName)
     {
         if (request.Name.Length == 0)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "no-name",
                 "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
@@ -47,13 +47,13 @@ internal sealed record TorrentAddPlan(
     /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
     /// trackers and peers.
     /// </summary>
-    /// <exception cref="ControlException">The torrent is invalid or may not be downloaded.</exception>
+    /// <exception cref="CommandException">The torrent is invalid or may not be downloaded.</exception>
     public static TorrentAddPlan Create(
         TorrentAddRequest request, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
         DaemonOptions options)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
-            ?? throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
+            ?? throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
         var licence = AddModelPlan.ParseLicence(request.Licence);
         if (licence.Length == 0 && !torrent.Files.Any(file => file.Path.Equals("README.md", StringComparison.Ordinal)))
@@ -83,7 +83,7 @@ internal sealed record TorrentAddPlan(
         }
         catch (TorrentEngineException e)
         {
-            throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {e.Message}");
+            throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {e.Message}");
         }
     }
 }

@@ -17,11 +17,11 @@ internal sealed class TorrentDownloader(
     /// <summary>
     /// Reads a magnet link or .torrent and determines what adding it would download, without fetching the files.
     /// </summary>
-    /// <exception cref="ControlException">The torrent is invalid, or no peer sent its metadata.</exception>
+    /// <exception cref="CommandException">The torrent is invalid, or no peer sent its metadata.</exception>
     internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
         if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
-        var link = MagnetLink.Parse(request.Magnet) ?? throw ControlException.Usage(
+        var link = MagnetLink.Parse(request.Magnet) ?? throw CommandException.Usage(
             "bad-magnet",
             $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         TorrentAddPlan.Validate(request, torrentName: "");
@@ -29,7 +29,7 @@ internal sealed class TorrentDownloader(
         var peers = TorrentAddPlan.FilterAllowed(link.Peers, options).ToList();
         var found = await MagnetMetadataFetcher.FindAsync(
             CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
-            ?? throw new ControlException(
+            ?? throw new CommandException(
                 CommandExitCode.Incomplete, "no-peer",
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, or give the .torrent file");

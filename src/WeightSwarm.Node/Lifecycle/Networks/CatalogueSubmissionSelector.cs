@@ -52,7 +52,7 @@ internal static class CatalogueSubmissionSelector
     /// Returns the catalogue entries of the models that the user named. A named model may be submitted even if it is
     /// private or withdrawn.
     /// </summary>
-    /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
+    /// <exception cref="CommandException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
     public static IReadOnlyList<Entry> SelectNamed(
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
@@ -73,24 +73,24 @@ internal static class CatalogueSubmissionSelector
         var entries = models.Select(model => model.Entry).ToList();
         var found = ModelReferenceResolver.Find(name, entries);
         if (found.IsEmpty)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
                 $"this node holds no model '{name}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
         if (found.Length > 1)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "ambiguous",
                 $"'{name}' is ambiguous and matches " +
                 $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
                 $"name one of these");
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
-            { IsUnshared: true } => throw new ControlException(
+            { IsUnshared: true } => throw new CommandException(
                 CommandExitCode.Refused, "unshared",
                 $"{found[0].Model} was unshared, which added a rule that declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
-            { Slices: 0 } => throw new ControlException(
+            { Slices: 0 } => throw new CommandException(
                 CommandExitCode.Incomplete, "not-held",
                 $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
             var model => model,

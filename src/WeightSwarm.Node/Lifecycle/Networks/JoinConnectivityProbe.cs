@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>The addresses and DNS names at which a joining node looks for members.</summary>
-internal sealed record JoinBootstrapAddresses(
+internal sealed record BootstrapTargets(
     NetworkId Network, IReadOnlyList<IPEndPoint> Addresses, IReadOnlyList<HostAndPort> Names);
 
 /// <summary>Dials the addresses given to <c>network join</c>, and reports whether any member is connected.</summary>
@@ -17,7 +17,7 @@ internal sealed class JoinConnectivityProbe(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Returns as soon as a member is connected or all dials have failed, and after 5 s at most.</summary>
-    public async Task<JoinOutcome> RunAsync(JoinBootstrapAddresses targets, CancellationToken cancellation)
+    public async Task<JoinOutcome> RunAsync(BootstrapTargets targets, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
         inbox.Post(new CoreInput.BootstrapRequested(targets.Addresses) { DialNow = true });
@@ -45,7 +45,7 @@ internal sealed class JoinConnectivityProbe(
         lookup.IsCompletedSuccessfully ? lookup.Result : [];
 
     private List<string> Explain(
-        JoinBootstrapAddresses targets, Dictionary<HostAndPort, Task<IReadOnlyList<IPEndPoint>>> lookups)
+        BootstrapTargets targets, Dictionary<HostAndPort, Task<IReadOnlyList<IPEndPoint>>> lookups)
     {
         const string Start = "No member has been reached yet";
         if (options.IsBound && BoundInterfaceFinder.Find(options) is null)

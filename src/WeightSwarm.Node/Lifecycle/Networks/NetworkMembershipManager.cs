@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
 /// Creates, joins and leaves networks while the daemon runs. Model files are never touched. Every
-/// <see cref="ControlException"/> is thrown before anything has changed.
+/// <see cref="CommandException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state,
@@ -53,12 +53,12 @@ internal sealed class NetworkMembershipManager(
     /// HOST). Returns whether the network changed. If the node is already a member, only the addresses are added, and
     /// <paramref name="offer"/> (the models to submit) is ignored.
     /// </summary>
-    public async Task<(bool Changed, JoinBootstrapAddresses Targets)> JoinAsync(
+    public async Task<(bool Changed, BootstrapTargets Targets)> JoinAsync(
         string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
-        var invite = NetworkInvite.Parse(text, out var problem) ?? throw ControlException.Usage("bad-invite", problem);
+        var invite = NetworkInvite.Parse(text, out var problem) ?? throw CommandException.Usage("bad-invite", problem);
         var hosts = ParseHosts(at);
-        var targets = new JoinBootstrapAddresses(
+        var targets = new BootstrapTargets(
             invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
             [.. hosts.Where(host => host.EndPoint is null)]);
         using var membership = await network.LockAsync(cancellation);
@@ -108,11 +108,11 @@ internal sealed class NetworkMembershipManager(
     private static List<HostAndPort> ParseHosts(IReadOnlyList<string> texts)
     {
         if (texts.Count > HostNameResolver.MaxNames)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-address", $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
         return [.. texts.Select(text => HostAndPort.Parse(text)
             ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
-            ?? throw ControlException.Usage(
+            ?? throw CommandException.Usage(
                 "bad-address",
                 $"--at '{text}' is not a member's address: write HOST:PORT with a port from 1 to 65535, such as " +
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
@@ -123,14 +123,14 @@ internal sealed class NetworkMembershipManager(
         var view = core.View ?? throw NetworkMembershipService.NoCharter();
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "clock-wrong",
                 "this machine's clock disagrees with its network, so the copied catalogue would get wrong dates; set "
                     + "the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 
-    private static ControlException CreateHasNetworkError(NetworkId current, string remedy) => new(
+    private static CommandException CreateHasNetworkError(NetworkId current, string remedy) => new(
         CommandExitCode.Refused, "has-network",
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
         "--state to be in both");

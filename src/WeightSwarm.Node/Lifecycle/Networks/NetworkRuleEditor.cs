@@ -14,7 +14,7 @@ internal sealed class NetworkRuleEditor(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>
-    /// <exception cref="ControlException">This node does not have the founder's key.</exception>
+    /// <exception cref="CommandException">This node does not have the founder's key.</exception>
     public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
@@ -31,7 +31,7 @@ internal sealed class NetworkRuleEditor(
     /// Signs a model's catalogue entry with a new replica target (1 to 64, or 0 for the network's default), and returns
     /// the model's previous state. <paramref name="find"/> runs on the protocol state machine's thread.
     /// </summary>
-    /// <exception cref="ControlException">This node has no key with authority over the model.</exception>
+    /// <exception cref="CommandException">This node has no key with authority over the model.</exception>
     public async Task<ModelReplicationSnapshot> SetCopiesAsync(
         Func<SwarmCore, ModelReplicationSnapshot> find, int copies, CancellationToken cancellation)
     {
@@ -50,7 +50,7 @@ internal sealed class NetworkRuleEditor(
     {
         var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
         if (own is not null && !model.IsFounderEntry) return own.Entry;
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.Refused, "not-yours",
             model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +

@@ -15,12 +15,12 @@ internal sealed class DonatedDiskModelFinder
     private bool _hasDonation;
 
     /// <summary>Groups the disks' model folders by model. Warns of and skips disks with no donated folder.</summary>
-    /// <exception cref="ControlException">A path is not a folder, or no donated folder is readable.</exception>
-    public static IReadOnlyList<ModelFoundOnDisks> FindModels(
+    /// <exception cref="CommandException">A path is not a folder, or no donated folder is readable.</exception>
+    public static IReadOnlyList<RecoverableModel> FindModels(
         IReadOnlyList<string> disks, Action<string> warn, CancellationToken cancellation)
     {
         List<(Hash256 Id, string Folder)> found = [];
-        List<ControlException> problems = [];
+        List<CommandException> problems = [];
         foreach (var disk in disks)
         {
             var search = new DonatedDiskModelFinder();
@@ -33,18 +33,18 @@ internal sealed class DonatedDiskModelFinder
         if (problems.Count == disks.Count) throw problems[0];
         foreach (var problem in problems) warn(problem.Message);
         return [.. found.Distinct().GroupBy(f => f.Id, f => f.Folder)
-            .Select(g => new ModelFoundOnDisks(g.Key, [.. g]))];
+            .Select(g => new RecoverableModel(g.Key, [.. g]))];
     }
 
     private static string Resolve(string disk) => LinuxFiles.Stat(disk, followLinks: true, out var error) switch
     {
         { Kind: FileKind.Folder } => RealPaths.Resolve(disk),
-        not null => throw ControlException.Usage(
+        not null => throw CommandException.Usage(
             "not-a-folder",
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
-        null when error == LinuxFiles.NotFound => throw new ControlException(
+        null when error == LinuxFiles.NotFound => throw new CommandException(
             CommandExitCode.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
-        null => throw ControlException.NotReadable(
+        null => throw CommandException.NotReadable(
             $"{disk} cannot be read: {LinuxFiles.Describe(error)}; try with sudo"),
     };
 
@@ -71,7 +71,7 @@ internal sealed class DonatedDiskModelFinder
     private bool AddModel(string folder, bool trustName)
     {
         var id = trustName && Hash256.TryParseHex(Path.GetFileName(folder), out var named)
-            ? named : ModelFoundOnDisks.ReadEntries(folder).FirstOrDefault()?.ModelId;
+            ? named : RecoverableModel.ReadEntries(folder).FirstOrDefault()?.ModelId;
         if (id is not null) _found.Add((id.Value, folder));
         return id is not null;
     }
@@ -94,9 +94,9 @@ internal sealed class DonatedDiskModelFinder
         }
     }
 
-    private ControlException ExplainEmpty(string disk) => _unreadable.Count > 0
-        ? ControlException.NotReadable(DescribeUnreadable())
-        : new ControlException(
+    private CommandException ExplainEmpty(string disk) => _unreadable.Count > 0
+        ? CommandException.NotReadable(DescribeUnreadable())
+        : new CommandException(
             CommandExitCode.NotFound, "no-such-donation",
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
             "or specify the folder that contains models/");

@@ -21,7 +21,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
     public string? Error { get; private set; }
 
     /// <summary>Opens a model folder. If it has one file per slice, infers the slice size from those files.</summary>
-    public static FolderPieceReader Open(Metainfo metainfo, string folder, ModelFoundOnDisks model) =>
+    public static FolderPieceReader Open(Metainfo metainfo, string folder, RecoverableModel model) =>
         new(metainfo, folder, SliceSizeDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 
     /// <summary>Whether the file system has data in the piece's range. Reads none of it.</summary>

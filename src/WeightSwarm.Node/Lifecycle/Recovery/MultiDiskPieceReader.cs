@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Reads each piece from the first disk on which it matches its hash. Holds one piece in memory.</summary>
-internal sealed class MultiDiskPieceReader(Metainfo metainfo, ModelFoundOnDisks model) : IDisposable
+internal sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel model) : IDisposable
 {
     private readonly List<FolderPieceReader> _sources =
         [.. model.Folders.Select(f => FolderPieceReader.Open(metainfo, f, model))];

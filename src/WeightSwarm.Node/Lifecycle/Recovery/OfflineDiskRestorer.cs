@@ -14,20 +14,20 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// that the daemon uses, so disks can be attached one after another.
 /// </summary>
 internal sealed class OfflineDiskRestorer(
-    ModelFoundOnDisks model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
+    RecoverableModel model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
     : IProgress<FileHashProgress>
 {
     public Entry Entry => content.Entry;
 
     /// <summary>Finds a model on the disks by name or info-hash, and loads its metadata.</summary>
-    /// <exception cref="ControlException">The model is missing or ambiguous, or its metadata is unusable.</exception>
+    /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
     public static OfflineDiskRestorer Open(
         string name, IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation)
     {
         var model = Choose(name, DonatedDiskModelFinder.FindModels(disks, warn, cancellation), disks);
         var (content, problem) = model.Load();
-        return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new ControlException(
+        return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new CommandException(
             CommandExitCode.Incomplete, "no-metainfo",
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
             "this model, add it to --from; or run `weightswarm donate --take-over` on a node whose network lists " +
@@ -35,7 +35,7 @@ internal sealed class OfflineDiskRestorer(
     }
 
     /// <summary>Restores all selected files to the target folder, or none if any byte range is missing.</summary>
-    /// <exception cref="ControlException">A file is in the way, space is short, or verification fails.</exception>
+    /// <exception cref="CommandException">A file is in the way, space is short, or verification fails.</exception>
     public async Task<(RestoreOutcome? Outcome, IReadOnlyList<MissingFileRange> Missing)> RestoreAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
@@ -75,8 +75,8 @@ internal sealed class OfflineDiskRestorer(
     void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
         report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
 
-    private static ModelFoundOnDisks Choose(
-        string name, IReadOnlyList<ModelFoundOnDisks> models, IReadOnlyList<string> disks)
+    private static RecoverableModel Choose(
+        string name, IReadOnlyList<RecoverableModel> models, IReadOnlyList<string> disks)
     {
         // A complete info-hash is never matched against names, which a disk can forge.
         if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
@@ -84,14 +84,14 @@ internal sealed class OfflineDiskRestorer(
         var found = ModelReferenceResolver.Find(name, entries).DistinctBy(entry => entry.ModelId).ToList();
         if (found is [var only]) return models.First(m => m.Id == only.ModelId);
         if (found.Count > 1)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "ambiguous",
                 $"'{name}' is ambiguous and matches " +
                 $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
                 $"name one of these");
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
-            && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new ControlException(
+            && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
@@ -103,7 +103,7 @@ internal sealed class OfflineDiskRestorer(
     {
         var resolved = RealPaths.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => DonatedFolderPaths.IsWithin(resolved, folder)) is { } source)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-path",
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
     }
@@ -112,7 +112,7 @@ internal sealed class OfflineDiskRestorer(
     {
         var existing = RealPaths.FindNearestExisting(target);
         return Posix.GetWriteError(existing) is { } reason
-            ? throw ControlException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
+            ? throw CommandException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
             : RestoreStagingFolder.Open(Entry, target);
     }
 
@@ -120,7 +120,7 @@ internal sealed class OfflineDiskRestorer(
     {
         var (bytes, free) = (needed.Bytes - staging.GetAllocatedBytes(), Posix.GetSpace(staging.Folder).Free);
         if (bytes > free)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
                 $"{Entry.Model} needs {ByteSize.Format(bytes)}, and {target} has {ByteSize.Format(free)} free; " +
                 "restore onto another volume, or choose fewer files with --files");
@@ -158,12 +158,12 @@ internal sealed class OfflineDiskRestorer(
     // Under sudo, the target is written with the caller's rights, but the disks belong to the service.
     private MultiDiskPieceReader OpenDisks()
     {
-        using (FileUserImpersonation.ReadAsRoot()) return new MultiDiskPieceReader(content.Metainfo, model);
+        using (UnixUserImpersonation.ReadAsRoot()) return new MultiDiskPieceReader(content.Metainfo, model);
     }
 
     private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
     {
-        using (FileUserImpersonation.ReadAsRoot()) return reader.Read(piece);
+        using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
     }
 
     private async Task VerifyStagedAsync(
@@ -172,7 +172,7 @@ internal sealed class OfflineDiskRestorer(
         var root = Path.Combine(staging.Files, content.Metainfo.Name);
         var verdicts = await ManifestFileVerifier.VerifyAsync(root, needed.Files, this, cancellation);
         if (verdicts.FirstOrDefault(verdict => verdict.Outcome != FileVerificationStatus.Intact) is { } bad)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.VerificationFailed, "verification-failed",
                 $"{Entry.Model}: {bad.Detail}, although every piece matched the .torrent; no file was restored, and " +
                 $"the data is kept in {staging.Folder}");
@@ -183,9 +183,10 @@ internal sealed class OfflineDiskRestorer(
     {
         if (Entry.ProofHash is null) return null;
         byte[]? bytes;
-        using (FileUserImpersonation.ReadAsRoot()) bytes = model.ReadProof(Entry);
+        using (UnixUserImpersonation.ReadAsRoot()) bytes = model.ReadProof(Entry);
         return bytes is null
-            ? CommitProofResult.Miss("these disks lack the proof that the model's files match its Git commit")
+            ? CommitProofResult.CreateUnavailable(
+                "these disks lack the proof that the model's files match its Git commit")
             : CommitProofProvider.CheckFiles(bytes, content, files, target, cancellation);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class OrphanedDonatedFolderImporter(
     /// folder. If this node already uses the folder, only its quota is set; a quota must be positive. Warns of models
     /// that cannot be loaded now. If cancelled, the folder still belongs to the other node.
     /// </summary>
-    /// <exception cref="ControlException">A running daemon uses the folder.</exception>
+    /// <exception cref="CommandException">A running daemon uses the folder.</exception>
     public async Task<DonateResult> RunAsync(
         long quotaBytes, string path, ICollection<string> warnings, CancellationToken cancellation)
     {
@@ -48,7 +48,7 @@ internal sealed class OrphanedDonatedFolderImporter(
         // Older daemons ignore the probe, so an open connection to the marker's node counts too.
         if (await DonatedFolderInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || sessions.Peers.Any(peer => peer.ToString() == marker.Node))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "in-use",
                 $"{folder.Path} belongs to the node {marker.Node}, which is still running; stop that daemon, and " +
                 "run this command again");

@@ -51,7 +51,7 @@ internal static class RecoveryMetadataFiles
     private static string FormatChecksum(ManifestFile file) =>
         $"{file.Sha256}  {(file.Path == "-" ? "./-" : file.Path)}";
 
-    private static string FormatLayout(Metainfo metainfo, ModelDiskFile stored)
+    private static string FormatLayout(Metainfo metainfo, StoredModelFile stored)
     {
         var file = stored.Pieces == 0 ? null : metainfo.Files[metainfo.GetFileIndex(stored.FirstPiece)];
         var block = file is null

@@ -60,7 +60,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
     {
         foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation.Path))
             if (table.Models.TryGetValue(id, out var served) && table.Find(new LocalModelKey(id, folder)) is null
-                && new ModelFoundOnDisks(id, [folder]).Load().Content is null)
+                && new RecoverableModel(id, [folder]).Load().Content is null)
                 writer.Write(served.Content, donation.Id, folder, signed: null);
     }
 

@@ -22,7 +22,7 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
         {
             cancellation.ThrowIfCancellationRequested();
             var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
-            if (!isAdopted || !IsStored(id)) Import(new ModelFoundOnDisks(id, [folder]), isAdopted);
+            if (!isAdopted || !IsStored(id)) Import(new RecoverableModel(id, [folder]), isAdopted);
             if (!IsStored(id)) unknown.Add(id);
         }
         return unknown;
@@ -32,13 +32,13 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
         && store.Content.GetSize(entry.MetainfoHash) is not null
         && store.Content.GetSize(entry.ManifestHash) is not null;
 
-    private void Import(ModelFoundOnDisks model, bool isAdopted)
+    private void Import(RecoverableModel model, bool isAdopted)
     {
         if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
             return;
         // This node's network may use a different slice size from the one that wrote the files.
         if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
-            ModelDiskLayout.PinCut(model.Folders[0], slicePieces);
+            ModelDiskLayout.SaveSliceSize(model.Folders[0], slicePieces);
         store.Content.Put(torrent);
         store.Content.Put(content.Manifest.ToBytes().Span);
         if (model.ReadProof(entry) is { } proof

@@ -18,12 +18,12 @@ internal static class SliceSizeDetector
     /// Infers the number of torrent pieces per slice from the slice files on disk. Returns the value that explains the
     /// most file sizes; a value from a catalogue entry wins a tie. Returns null if no file is split into slices.
     /// </summary>
-    public static int? Detect(Metainfo metainfo, string folder, ModelFoundOnDisks model)
+    public static int? Detect(Metainfo metainfo, string folder, RecoverableModel model)
     {
         var samples = metainfo.Files.Where(file => file.Pieces > 1)
             .SelectMany(file => ListSamples(metainfo, folder, file)).Take(MaxSamples).ToList();
         if (samples.Count == 0) return null;
-        return (int)ModelFoundOnDisks.ReadEntries(folder).Concat(model.Entries)
+        return (int)RecoverableModel.ReadEntries(folder).Concat(model.Entries)
             .Select(entry => (long)entry.PiecesPerSlice)
             .Concat(samples.SelectMany(GuessSizes)).Select(size => Math.Clamp(size, 1, metainfo.Pieces)).Distinct()
             .MaxBy(size => samples.Count(sample => CountPieces(sample, size) == sample.Pieces));

@@ -34,7 +34,7 @@ internal static class DeletedRecordRecovery
     private static void Reinstate(
         IEnumerable<ByteString> found, NetworkId network, GossipRecordStore records, long nowMs)
     {
-        var stored = records.LoadAll().Select(r => r.Register)
+        var stored = records.LoadAll().Select(r => r.Key)
             .Select(r => RecordKey.Create(r.Author, (RecordKind)r.Kind, r.Subject.Span)).ToHashSet();
         var verifier = new EcdsaVerifier();
         records.Upsert(found.Select(bytes => RecordEnvelopeCodec.Read(bytes.Memory, network)).OfType<Record>()

@@ -22,17 +22,17 @@ internal sealed class ModelDiagnostics(
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
-        if (await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is not { } reach) return [];
+        if (await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is not { } reach) return [];
         return CheckModels(
-            LocalCapacityRefresher.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
+            OwnDonatedSpaceOverlay.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
             singleCopy.AppliesTo(reach.View));
     }
 
     internal static IEnumerable<Diagnostic> CheckModels(
-        SwarmView view, Instant now, HolderReachability? reach = null, bool isFounder = false, string portAdvice = "",
+        SwarmView view, Instant now, PeerReachability? reach = null, bool isFounder = false, string portAdvice = "",
         bool acceptsSingleCopy = false)
     {
-        reach ??= new HolderReachability(view, new NodeConnectivity(view, [], []));
+        reach ??= new PeerReachability(view, new NodeConnectivity(view, [], []));
         if (CheckAtRisk(view, now, reach, isFounder, portAdvice, acceptsSingleCopy) is { } risk) yield return risk;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
@@ -60,7 +60,7 @@ internal sealed class ModelDiagnostics(
     }
 
     private static Diagnostic? CheckAtRisk(
-        SwarmView view, Instant now, HolderReachability reach, bool isFounder, string portAdvice,
+        SwarmView view, Instant now, PeerReachability reach, bool isFounder, string portAdvice,
         bool acceptsSingleCopy)
     {
         var endangered = HealthReport.FromView(view, now).Models
@@ -101,8 +101,8 @@ internal sealed class ModelDiagnostics(
     /// </summary>
     private static Diagnostic? CheckIncomplete(SwarmView view)
     {
-        var complete = view.Models.Where(m => !LacksFiles(m.Entry)).Select(m => m.Entry.Model).ToHashSet();
-        var incomplete = view.Models.Where(m => LacksFiles(m.Entry) && !complete.Contains(m.Entry.Model)
+        var complete = view.Models.Where(m => !IsMissingFiles(m.Entry)).Select(m => m.Entry.Model).ToHashSet();
+        var incomplete = view.Models.Where(m => IsMissingFiles(m.Entry) && !complete.Contains(m.Entry.Model)
             && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry).ToList();
         if (incomplete.Count == 0) return null;
         var (name, licence) = (ShellQuoting.Quote(incomplete[0].Model), ShellQuoting.Quote(incomplete[0].Licence));
@@ -115,6 +115,6 @@ internal sealed class ModelDiagnostics(
             $"`weightswarm add PATH --name {name} --licence {licence}`");
     }
 
-    private static bool LacksFiles(Entry entry) =>
-        entry.Facts is { } facts && facts.ShardsPresent != facts.ShardsExpected;
+    private static bool IsMissingFiles(Entry entry) =>
+        entry.WeightMetadata is { } facts && facts.ShardsPresent != facts.ShardsExpected;
 }

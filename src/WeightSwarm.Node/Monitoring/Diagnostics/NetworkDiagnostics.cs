@@ -27,7 +27,7 @@ internal sealed class NetworkDiagnostics(
         if (!isMember) return [NoNetwork];
         if (view is not null && singleCopy.AppliesTo(view)) return [SingleCopyAcknowledgement.CreateNote(ports.Text)];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
-        if (view is not null) view = LocalCapacityRefresher.ApplyTo(view, ledger);
+        if (view is not null) view = OwnDonatedSpaceOverlay.ApplyTo(view, ledger);
         var membership = CheckMembership(view, now, silentMs, ports.Text);
         var subnet = view is null ? null : SharedSubnetCheck.Check(view, now, network.IsFounder);
         // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.

@@ -12,7 +12,7 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoi
     {
         var (isBehindNat, isRelayed) = await inbox.QueryAsync(
             core => core?.IsBehindNat == true
-                ? (true, HolderReachability.FromCore(core)?.IsRelayAvailable == true) : (false, false),
+                ? (true, PeerReachability.FromCore(core)?.IsRelayAvailable == true) : (false, false),
             cancellation);
         if (!isBehindNat) return [];
         var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);

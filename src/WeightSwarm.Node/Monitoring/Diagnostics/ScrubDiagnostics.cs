@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -16,10 +15,10 @@ internal sealed class ScrubDiagnostics(
     // One hour with the production timings.
     private const int ReadsPerScrubPeriod = 720;
 
-    private volatile OldestReadSample? _last;
+    private volatile CachedScrubSummary? _last;
 
     /// <summary>The oldest scrub time (Unix ms) among <c>Slices</c> slices, as found at time <c>At</c>.</summary>
-    private sealed record OldestReadSample(long OldestMs, int Slices, Instant At);
+    private sealed record CachedScrubSummary(long OldestMs, int Slices, Instant At);
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
@@ -32,7 +31,7 @@ internal sealed class ScrubDiagnostics(
         var models = stored.ToDictionary(model => model.Key);
         var reads = scrub.GetReadTimes()
             .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)).ToList();
-        _last = new OldestReadSample(
+        _last = new CachedScrubSummary(
             reads.Select(read => GetLastReadMs(read, now.UnixMs)).Append(now.UnixMs).Min(), slices, now);
         return FindOverdue(reads, key => models[key].Content.Entry.Model, timings.ScrubMs, now.UnixMs);
     }

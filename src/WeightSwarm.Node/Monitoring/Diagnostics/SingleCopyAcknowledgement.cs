@@ -26,20 +26,20 @@ internal sealed class SingleCopyAcknowledgement(
 
     public static bool IsAlone(SwarmView view) => view.Nodes.Keys.All(node => node == view.Self);
 
-    /// <exception cref="ControlException">The node has no network, or is not alone in it.</exception>
+    /// <exception cref="CommandException">The node has no network, or is not alone in it.</exception>
     public async Task AcknowledgeAsync(CancellationToken cancellation)
     {
         var (id, view) = await inbox.QueryNetworkAsync(core => (core.Network, core.View), cancellation);
         if (view is null || !IsAlone(view))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "not-alone",
                 "this network has other nodes, which could hold more copies: " +
                 "`weightswarm doctor` shows why they do not");
         if (store.SingleCopy.IsSetFor(id)) return;
         store.SingleCopy.Save(id);
         // Otherwise recipients would be told that these are resolved, and a loss soon after would count as reported.
-        store.Notices.ForgetProblem(DiagnosticKinds.ModelAtRisk.Name);
-        store.Notices.ForgetProblem(DiagnosticKinds.NoSpareNode.Name);
+        store.Notifications.ForgetProblem(DiagnosticKinds.ModelAtRisk.Name);
+        store.Notifications.ForgetProblem(DiagnosticKinds.NoSpareNode.Name);
     }
 
     public void Withdraw() => store.SingleCopy.Save(null);

@@ -11,7 +11,7 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
 
     private IEnumerable<Diagnostic> CheckRescue()
     {
-        if (store.Rescue is not { } rescue) return [];
+        if (store.LastRecovery is not { } rescue) return [];
         // The state folder may have moved since the rescue.
         var damaged = Path.Combine(state.FolderPath, Path.GetFileName(rescue.Aside));
         return File.Exists(damaged) ? [FromRescue(rescue, damaged)] : [];

@@ -14,7 +14,7 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
     : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        await inbox.QueryAsync(HolderReachability.FromCore, cancellation) is { } reach
+        await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is { } reach
         && Check(reach, reach.View.Watched, clock.Now, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
     /// <summary>
@@ -22,7 +22,7 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
     /// if there are no such models, or if this node has no peers.
     /// </summary>
     internal static Diagnostic? Check(
-        HolderReachability reach, IEnumerable<ModelReplicationSnapshot> models, Instant now, string portAdvice)
+        PeerReachability reach, IEnumerable<ModelReplicationSnapshot> models, Instant now, string portAdvice)
     {
         if (!reach.Connectivity.HasPeers || reach.View.Nodes.Values.All(node => node.IsDialable)) return null;
         var placement = new UnplaceableSliceFinder(reach.View, now, reach.Connectivity);
@@ -58,7 +58,7 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
         };
     }
 
-    internal static string GetRemedy(HolderReachability reach, string portAdvice) =>
+    internal static string GetRemedy(PeerReachability reach, string portAdvice) =>
         reach.Connectivity.HasRelay
             ? "Ask the owners of nodes with an older version to upgrade, or to forward their ports"
             : (portAdvice.Length > 0 ? $"{portAdvice}. " : "")

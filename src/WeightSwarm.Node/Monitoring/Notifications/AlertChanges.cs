@@ -7,4 +7,4 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// Also counts the earlier alerts that still need attention.
 /// </summary>
 internal sealed record AlertChanges(
-    ImmutableArray<Alert> Raised, ImmutableArray<NotifiedProblem> Resolved, int OtherCount);
+    ImmutableArray<Alert> Raised, ImmutableArray<ProblemNotification> Resolved, int OtherCount);

@@ -64,7 +64,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         return $"{diagnostic.Text}.{added} {diagnostic.Remedy}.";
     }
 
-    private static string FormatResolved(IGrouping<string, NotifiedProblem> resolved) => resolved.Count() == 1
+    private static string FormatResolved(IGrouping<string, ProblemNotification> resolved) => resolved.Count() == 1
         ? $"Resolved: {resolved.Single().Text}."
         : $"Resolved for {SentenceFormatter.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
             $"{resolved.Key.Replace('-', ' ')}.";

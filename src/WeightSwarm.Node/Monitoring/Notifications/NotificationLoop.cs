@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -64,7 +63,7 @@ internal sealed partial class NotificationLoop : BackgroundLoop
     {
         var (address, now) = (receiver.Address, _clock.Now);
         if (_deliveries.IsBackingOff(address, times, now.UnixMs)) return;
-        var history = _store.Notices.GetHistory(address);
+        var history = _store.Notifications.GetHistory(address);
         // Do not notify a receiver of its own delivery failure.
         var others = alerts.Where(alert => alert.Key != (DiagnosticKinds.NotificationFailed.Name, receiver.Name))
             .ToList();
@@ -72,7 +71,8 @@ internal sealed partial class NotificationLoop : BackgroundLoop
             history, others, _seen, times, now.MonotonicMs, now.UnixMs) is not { } changes)
             return;
         if (await SendAsync(receiver, Notification.FromChanges(changes, Environment.MachineName), times, stopping))
-            _store.Notices.Save(address, NotificationScheduler.RecordDelivery(history, changes, times, now.UnixMs));
+            _store.Notifications.Save(
+                address, NotificationScheduler.RecordDelivery(history, changes, times, now.UnixMs));
     }
 
     private async Task SendHeartbeatAsync(

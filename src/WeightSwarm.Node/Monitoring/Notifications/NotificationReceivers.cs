@@ -11,7 +11,7 @@ internal sealed class NotificationReceivers(NodeStore store, LiveSettings settin
     /// address, only the configured one is returned.
     /// </summary>
     public IReadOnlyList<NotificationRecipient> GetAll() =>
-        [.. GetConfigured().Concat(store.Notices.ListReceivers()).DistinctBy(receiver => receiver.Address)];
+        [.. GetConfigured().Concat(store.Notifications.ListRecipients()).DistinctBy(receiver => receiver.Address)];
 
     public IEnumerable<NotificationRecipient> GetConfigured() =>
     [

@@ -48,7 +48,7 @@ internal static class NotificationScheduler
         {
             var before = diagnostics.GetValueOrDefault(alert.Key);
             var timesSent = before is null ? 1 : before.ResolvedMs == 0 ? before.Occurrences : before.Occurrences + 1;
-            diagnostics[alert.Key] = new NotifiedProblem(
+            diagnostics[alert.Key] = new ProblemNotification(
                 alert.Diagnostic.Kind.Name, alert.About, alert.Text, nowMs, timesSent, ResolvedMs: 0);
         }
         foreach (var diagnostic in changes.Resolved)
@@ -58,7 +58,7 @@ internal static class NotificationScheduler
             nowMs, wasQuiet ? times.GapMs : Math.Min(2 * history.GapMs, times.MaxGapMs), [.. diagnostics.Values]);
     }
 
-    private static bool ShouldRaise(Alert alert, NotifiedProblem? before, NotificationTimings times, long nowMs) =>
+    private static bool ShouldRaise(Alert alert, ProblemNotification? before, NotificationTimings times, long nowMs) =>
         before is null || before.ResolvedMs > 0
             || alert.Diagnostic.Kind.Severity == Severity.Danger && Math.Abs(nowMs - before.NotifiedMs) >= times.WeekMs;
 

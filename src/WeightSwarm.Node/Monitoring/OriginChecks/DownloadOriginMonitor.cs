@@ -50,7 +50,7 @@ internal sealed partial class DownloadOriginMonitor(
         if (finding is null) return;
         if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
             LogChanged(entry.Model, task.Place.Files.Host, finding.State, finding.Detail);
-        inbox.Post(new CoreInput.UpstreamChecked(entry.ModelId, finding));
+        inbox.Post(new CoreInput.DownloadOriginChecked(entry.ModelId, finding));
     }
 
     /// <summary>Checks a model's download URL; null if this node lacks the hashes to verify the response.</summary>

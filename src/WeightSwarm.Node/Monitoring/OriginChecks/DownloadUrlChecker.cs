@@ -15,7 +15,7 @@ internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
         WebSeedUrl origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;
-        return (await FetchAsync(origin, metainfo, file, cancellation))?.Fault switch
+        return (await FetchAsync(origin, metainfo, file, cancellation))?.Kind switch
         {
             null => new UpstreamProbeResult(DownloadOriginState.There),
             WebSeedErrorKind.Gone => new UpstreamProbeResult(DownloadOriginState.Gone),

@@ -24,7 +24,7 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
         try
         {
             var current = await ReadBranchAsync(place, entry, cancellation);
-            if (current.IsGated && WasPublic(model)) return JudgeGated(model);
+            if (current.IsGated && WasPublic(model)) return GetGatedResult(model);
             var preserved = current.Commit == place.Revision
                 ? current : await TryReadAsync(place, place.Revision, cancellation);
             var result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, current);
@@ -33,13 +33,13 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
                 && entry.Aliases.Refs.IsEmpty && preserved is not null
                 && await IsNamedAsync(place, preserved, cancellation))
                 result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, preserved);
-            return current.IsGated && result.State == DownloadOriginState.There ? JudgeGated(model) : result;
+            return current.IsGated && result.State == DownloadOriginState.There ? GetGatedResult(model) : result;
         }
-        catch (ControlException e) when (e.Code == "gated")
+        catch (CommandException e) when (e.Code == "gated")
         {
-            return JudgeGated(model);
+            return GetGatedResult(model);
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             return new UpstreamProbeResult(e.Code switch
             {
@@ -82,13 +82,13 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     /// Returns the result for a model that Hugging Face serves only to approved users (a gated model). This is reported
     /// as a change only if the model is known to have been public before.
     /// </summary>
-    private static UpstreamProbeResult JudgeGated(ModelReplicationSnapshot model) => !WasPublic(model)
+    private static UpstreamProbeResult GetGatedResult(ModelReplicationSnapshot model) => !WasPublic(model)
         ? new(DownloadOriginState.There, UpstreamCheckResult.AlwaysGated)
         : new(DownloadOriginState.Gated, model.Entry.Origin.Length > 0 ? "" : UpstreamCheckResult.WasPublic);
 
     // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
     private static bool WasPublic(ModelReplicationSnapshot model) =>
-        model.Entry is { Origin.Length: > 0, Extent: GitCommitFileCoverage.Commit or GitCommitFileCoverage.Selection }
+        model.Entry is { Origin.Length: > 0, Completeness: CommitCompleteness.Commit or CommitCompleteness.Selection }
         || model.Origin.Watchers.Any(watcher => watcher.Finding switch
         {
             { State: DownloadOriginState.There, Detail: var detail } => detail != UpstreamCheckResult.AlwaysGated,
@@ -137,7 +137,7 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
         {
             return await ReadAsync(place, revision, reader => reader.ReadCommitAsync(cancellation));
         }
-        catch (ControlException e) when (e.Code == "no-such-revision")
+        catch (CommandException e) when (e.Code == "no-such-revision")
         {
             return null;
         }

@@ -91,13 +91,13 @@ internal sealed class NetworkMembershipService(
     public void RefreshDescription() => inbox.Post(new CoreInput.NodeDescriptionChanged(BuildDescription()));
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
-    public static ControlException NoCharter() => new(
+    public static CommandException NoCharter() => new(
         CommandExitCode.Refused, "no-charter",
         "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
         "connected to another node");
 
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
-    public static ControlException NetworkChanged(string model) => new(
+    public static CommandException NetworkChanged(string model) => new(
         CommandExitCode.Incomplete, "network-changed",
         $"this node left its network while {model} was being added; to publish it in another network, run the same " +
         "'add' there, which resumes the work");

@@ -73,7 +73,7 @@ internal sealed class HuggingFaceClient : IDisposable
     }
 
     /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
-    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     public Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) => RequestAsync(
         url,
         async (response, ended) =>
@@ -84,7 +84,7 @@ internal sealed class HuggingFaceClient : IDisposable
         RequestAsync(url, ReadAsync, cancellation);
 
     /// <summary>Checks that the hub serves a file, without reading it.</summary>
-    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     public Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
         RequestAsync(url, (_, _) => Task.FromResult(true), cancellation);
 
@@ -96,7 +96,7 @@ internal sealed class HuggingFaceClient : IDisposable
             var (answer, error) = await TryRequestAsync(url, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
-                && (error.Fault == WebSeedErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
+                && (error.Kind == WebSeedErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
             {
                 var waitMs = WebSeedCircuitBreaker.ComputeBackoffMs(
                     error, rateLimits++, _timings() with { MaxOriginRetryMs = RateLimitWindowMs });
@@ -132,7 +132,7 @@ internal sealed class HuggingFaceClient : IDisposable
         }
         catch (ForbiddenAddressException e)
         {
-            throw new ControlException(CommandExitCode.Refused, "address-refused", e.Message);
+            throw new CommandException(CommandExitCode.Refused, "address-refused", e.Message);
         }
         catch (ConnectionSetupException e)
         {
@@ -218,7 +218,7 @@ internal sealed class HuggingFaceClient : IDisposable
         if (error.RetryAfterMs > 0)
             return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
                 "again later";
-        if (url.IsLoopback || !error.IsConnectFailure && error.Fault != WebSeedErrorKind.Stalled)
+        if (url.IsLoopback || !error.IsConnectFailure && error.Kind != WebSeedErrorKind.Stalled)
             return $"{error.Detail}; try again later";
         return _http.Router.SelectProxy(url) is { } proxy
             ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
@@ -226,6 +226,6 @@ internal sealed class HuggingFaceClient : IDisposable
                 "requires a proxy";
     }
 
-    private ControlException Unreachable(string reason) => new(
+    private CommandException Unreachable(string reason) => new(
         CommandExitCode.Incomplete, "hub-unreachable", $"could not get {_target.Model} from {_target.Hub}: {reason}");
 }

@@ -39,7 +39,7 @@ internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hugg
         {
             reader.Read(path, await client.GetBytesAsync(origin.GetFileUrl(path), cancellation));
         }
-        catch (ControlException)
+        catch (CommandException)
         {
             // The download will report why the file is unavailable.
         }

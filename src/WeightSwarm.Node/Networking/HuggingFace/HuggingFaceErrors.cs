@@ -10,7 +10,7 @@ internal static class HuggingFaceErrors
     private const string RenewToken = "renew the token with `hf auth login` or in HF_TOKEN";
 
     /// <summary>Converts a rejection response to a user-facing error with a remedy; null for other responses.</summary>
-    public static ControlException? FromResponse(
+    public static CommandException? FromResponse(
         HttpResponseMessage response, HuggingFaceModelReference target, bool hasToken, bool isTokenRejected = false)
     {
         if (HttpRangeResponseValidator.IsGated(response))
@@ -20,21 +20,21 @@ internal static class HuggingFaceErrors
         {
             HttpStatusCode.Forbidden when message.Contains("disabled", StringComparison.OrdinalIgnoreCase) =>
                 Disabled(target),
-            HttpStatusCode.NotFound when code == "RevisionNotFound" => new ControlException(
+            HttpStatusCode.NotFound when code == "RevisionNotFound" => new CommandException(
                 CommandExitCode.NotFound, "no-such-revision",
                 $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"),
-            HttpStatusCode.Gone => new ControlException(
+            HttpStatusCode.Gone => new CommandException(
                 CommandExitCode.NotFound, "gone", $"{target.Model} was removed from {target.Hub}"),
-            HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new ControlException(
+            HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
                 $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
                 $"without one: check the name, and {RenewToken}"),
             // Hubs do not reveal to outsiders whether a private model exists.
-            HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new ControlException(
+            HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
                 $"{target.Hub} has no model {target.Model} that is public: it never existed, or was removed or made " +
                 "private; check the name" + (hasToken ? " and your token" : "")),
-            HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new ControlException(
+            HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new CommandException(
                 CommandExitCode.Refused, "refused",
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
                     + (message.Length > 0 ? $": {message}" : "")),
@@ -42,7 +42,7 @@ internal static class HuggingFaceErrors
         };
     }
 
-    public static ControlException Gated(HuggingFaceModelReference target, bool hasToken) => new(
+    public static CommandException Gated(HuggingFaceModelReference target, bool hasToken) => new(
         CommandExitCode.Refused, "gated",
         $"{target.Model} is a gated model: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
@@ -52,7 +52,7 @@ internal static class HuggingFaceErrors
             + ", and add it again");
 
     /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
-    public static ControlException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
+    public static CommandException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
         CommandExitCode.Refused, "gated",
         $"{target.Model} is a gated model, and {target.Hub} rejected your token, which may have expired: " +
         $"{RenewToken}, accept the model's terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
@@ -62,7 +62,7 @@ internal static class HuggingFaceErrors
         $"warning: {hub} rejected your token, which may have expired, so this public model was requested without " +
         $"it; {RenewToken}";
 
-    public static ControlException Disabled(HuggingFaceModelReference target) => new(
+    public static CommandException Disabled(HuggingFaceModelReference target) => new(
         CommandExitCode.Refused, "disabled",
         $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
 

@@ -34,7 +34,7 @@ internal static class HuggingFaceJsonParser
     }
 
     /// <summary>Reads a model's description, leaving the file list empty: it is read separately.</summary>
-    /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
+    /// <exception cref="CommandException">The description is malformed, or the model is private, disabled or
     /// gated.</exception>
     public static HuggingFaceModel ReadModel(JsonElement root, HuggingFaceModelReference target, bool hasToken)
     {
@@ -42,7 +42,7 @@ internal static class HuggingFaceJsonParser
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
             throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
         if (IsTrue(root, "private"))
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "private",
                 $"{name} is private, and adding it would let anyone copy it; publish it on {target.Hub} first");
         if (IsTrue(root, "disabled")) throw HuggingFaceErrors.Disabled(target);
@@ -65,7 +65,7 @@ internal static class HuggingFaceJsonParser
     }
 
     /// <summary>Reads one page of a file list.</summary>
-    /// <exception cref="ControlException">The list is malformed, or a path cannot be part of a model.</exception>
+    /// <exception cref="CommandException">The list is malformed, or a path cannot be part of a model.</exception>
     public static ImmutableArray<HuggingFaceFile> ReadFiles(JsonElement list, HuggingFaceModelReference target) =>
         list.ValueKind == JsonValueKind.Array
             ? [.. list.EnumerateArray().Where(entry => ReadString(entry, "type") == "file")
@@ -89,14 +89,14 @@ internal static class HuggingFaceJsonParser
             ? [(new GitRef(GitRef.Main, IsTag: false, 0), commit)] : [];
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
-    public static ControlException NotAHubError(HuggingFaceModelReference target, string reason) => new(
+    public static CommandException NotAHubError(HuggingFaceModelReference target, string reason) => new(
         CommandExitCode.Failure, "no-hub", $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
 
     private static HuggingFaceFile ReadFile(JsonElement entry, HuggingFaceModelReference target)
     {
         var path = ReadString(entry, "path");
         if (ModelPath.Validate(path) is { } fault)
-            throw ControlException.Usage("unsuitable", $"the file '{path}' of {target.Model} {fault}");
+            throw CommandException.Usage("unsuitable", $"the file '{path}' of {target.Model} {fault}");
         var large = entry.TryGetProperty("lfs", out var lfs) && lfs.ValueKind == JsonValueKind.Object ? lfs : default;
         var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);
         return bytes is < 0 or > MaxFileBytes

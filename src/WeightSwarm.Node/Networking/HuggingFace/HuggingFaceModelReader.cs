@@ -19,7 +19,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
     private string RequestedRef => target.Revision.Length == 0 ? GitRef.Main : GitRef.Shorten(target.Revision);
 
     /// <summary>Fetches the model's description, file list, aliases and licence.</summary>
-    /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
+    /// <exception cref="CommandException">The model does not exist or is not public, or the hub is
     /// unreachable.</exception>
     public async Task<HuggingFaceModel> ReadAsync(CancellationToken cancellation)
     {
@@ -48,7 +48,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         new Uri($"{target.Hub.GetInfoUrl(name, "").AbsoluteUri}/refs"), HuggingFaceJsonParser.ReadRefs, cancellation);
 
     /// <summary>Fetches the model's description and file list, without aliases or licence files.</summary>
-    /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
+    /// <exception cref="CommandException">The model does not exist or is not public, or the hub is
     /// unreachable.</exception>
     public async Task<HuggingFaceModel> ReadCommitAsync(CancellationToken cancellation)
     {
@@ -63,7 +63,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         {
             return (await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, target.Revision), cancellation)).Json;
         }
-        catch (ControlException e) when (
+        catch (CommandException e) when (
             target.MayBePath && e.Code is "no-such-model" or "hub-unreachable" or "address-refused")
         {
             throw HuggingFaceModelReference.CreateNoPathError(
@@ -81,7 +81,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
             using var json = HuggingFaceJsonParser.Parse(await (RefsClient ?? client).GetBytesAsync(url, cancellation));
             return read(json.RootElement);
         }
-        catch (Exception e) when (e is ControlException or JsonException)
+        catch (Exception e) when (e is CommandException or JsonException)
         {
             return [];
         }
@@ -127,7 +127,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
             var (list, next) = await client.GetJsonAsync(page, cancellation);
             using (list) files.AddRange(HuggingFaceJsonParser.ReadFiles(list.RootElement, target));
             if (files.Count > MaxFiles)
-                throw ControlException.Usage(
+                throw CommandException.Usage(
                     "too-many-files", $"{name} exceeds the limit of {MaxFiles} files");
             page = next;
         }

@@ -35,7 +35,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
     /// <param name="endpoint">The value of HF_ENDPOINT; may be empty.</param>
     /// <param name="options">A loopback-only daemon may contact only loopback hubs.</param>
     /// <param name="ownPort">Port of this daemon's local HTTP server, which is never used as the hub.</param>
-    /// <exception cref="ControlException">The name is not a model, or this daemon may not contact the hub.</exception>
+    /// <exception cref="CommandException">The name is not a model, or this daemon may not contact the hub.</exception>
     public static HuggingFaceModelReference Parse(
         string model, string hubOption, string endpoint, DaemonOptions options, int ownPort)
     {
@@ -45,13 +45,13 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
         var (address, tag) = ModelReference.Parse(isOnRoot ? $"hf.co/{model[root.Length..]}" : model).SplitTag();
         var parts = address.Name.Split('/');
         if (_otherKinds.Contains(parts[0]))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "no-model",
                 $"'{model}' is listed under '{parts[0]}' on Hugging Face and is not a model; only models can be added");
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
-            throw ControlException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
+            throw CommandException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
         if (tag.Length > 0 && parts is [_] or ["ollama", _] && hubOption.Length == 0)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-name",
                 $"'{model}' is the name of a model in Ollama's library: run " +
                 $"`ollama pull {ShellQuoting.Quote($"{parts[^1]}:{tag}")}` and then `weightswarm adopt`. For a " +
@@ -62,11 +62,11 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
             : isOnRoot ? ParseHub(endpoint, "HF_ENDPOINT")
             : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServerUrl.Public;
         if (IsOwn(hub, ownPort))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
                 "specify another server with --hub");
         if (options.IsLoopbackOnly && !IsLoopback(hub))
-            throw mayBePath ? CreateNoPathError(model, $"this daemon does not contact {hub}") : new ControlException(
+            throw mayBePath ? CreateNoPathError(model, $"this daemon does not contact {hub}") : new CommandException(
                 CommandExitCode.Refused, "stays-on-loopback",
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
                 "start it without --listen, or specify a server on this machine with --hub URL");
@@ -81,16 +81,16 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
     }
 
     /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
-    public static ControlException CreateNoPathError(string word, string reason) => new(
+    public static CommandException CreateNoPathError(string word, string reason) => new(
         CommandExitCode.NotFound, "no-such-path",
         $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
-    /// <exception cref="ControlException">A different revision is already set.</exception>
+    /// <exception cref="CommandException">A different revision is already set.</exception>
     public HuggingFaceModelReference WithRevision(string revision) => revision.Length == 0 ? this
         : Uri.UnescapeDataString(revision) is var name && (Revision.Length == 0 || Revision == name)
             ? this with { Revision = name }
-        : throw ControlException.Usage(
+        : throw CommandException.Usage(
             "two-revisions", $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
     /// <summary>Returns the token if this server is trusted and uses HTTPS or loopback; otherwise empty.</summary>
@@ -120,7 +120,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
     private static HuggingFaceServerUrl ParseHub(string url, string source)
     {
         var origin = WebSeedUrl.Parse(url, out var fault)
-            ?? throw ControlException.Usage(
+            ?? throw CommandException.Usage(
                 "bad-hub", $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
         return new HuggingFaceServerUrl(new Uri(origin.ToString()));
     }

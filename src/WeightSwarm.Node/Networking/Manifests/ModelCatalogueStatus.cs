@@ -55,7 +55,7 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     /// Whether this node may seed and advertise its replicas of the model: the network seeds it, and the locally stored
     /// entry has the same slice boundaries as the network's.
     /// </summary>
-    public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
+    public bool CanSeed(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }
 
 /// <summary>Looks up models' catalogue status, from any thread but the protocol state machine's.</summary>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <param name="Bytes">Size of the complete file.</param>
 /// <param name="FirstPiece">Index of the file's first piece.</param>
 /// <param name="Pieces">Number of pieces in the file; 0 for an empty file.</param>
-internal sealed record ModelDiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
+internal sealed record StoredModelFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
 /// How a model's files are stored: whole, or split at slice boundaries. A split file becomes a folder of the same name
@@ -22,27 +22,27 @@ internal sealed class ModelDiskLayout
     /// The file in a save folder that holds the slice size, in pieces, at which its files were split. Needed once the
     /// catalogue entry's slice size changes.
     /// </summary>
-    public const string CutFileName = ".slice-pieces";
+    public const string SliceSizeFileName = ".slice-pieces";
 
-    private readonly ImmutableArray<ModelDiskFile> _withPieces;
+    private readonly ImmutableArray<StoredModelFile> _withPieces;
 
-    private ModelDiskLayout(ImmutableArray<ModelDiskFile> all, int slicePieces)
+    private ModelDiskLayout(ImmutableArray<StoredModelFile> all, int slicePieces)
     {
         (All, SlicePieces) = (all, slicePieces);
         _withPieces = [.. all.Where(file => file.Pieces > 0)];
     }
 
     /// <summary>Every file on disk, in the order in which the torrent lists the files.</summary>
-    public ImmutableArray<ModelDiskFile> All { get; }
+    public ImmutableArray<StoredModelFile> All { get; }
 
     /// <summary>The slice size, in pieces, at which files are split; 0 if they are stored whole.</summary>
     public int SlicePieces { get; }
 
     public static ModelDiskLayout Create(ValidatedModelMetadata content, bool perSlice) =>
-        perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
+        perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateWhole(content.Metainfo);
 
     /// <summary>
-    /// Reads a save folder's layout. The slice size in <see cref="CutFileName"/>, if any, overrides the catalogue
+    /// Reads a save folder's layout. The slice size in <see cref="SliceSizeFileName"/>, if any, overrides the catalogue
     /// entry's.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
@@ -51,27 +51,28 @@ internal sealed class ModelDiskLayout
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>Durably writes a slice size to <see cref="CutFileName"/>, unless one is recorded.</summary>
+    /// <summary>Durably writes a slice size to <see cref="SliceSizeFileName"/>, unless one is recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
-    public static void PinCut(string saveFolder, int pieces)
+    public static void SaveSliceSize(string saveFolder, int pieces)
     {
         if (!Directory.Exists(saveFolder) || ReadCut(saveFolder) is not null) return;
         AtomicFile.Write(
-            Path.Combine(saveFolder, CutFileName), Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
+            Path.Combine(saveFolder, SliceSizeFileName),
+            Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead,
             replace: true);
     }
 
     /// <summary>Creates the layout in which every file is stored whole.</summary>
-    public static ModelDiskLayout CreateUncut(Metainfo metainfo) =>
-        new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
+    public static ModelDiskLayout CreateWhole(Metainfo metainfo) =>
+        new([.. metainfo.Files.Select(CreateWhole)], slicePieces: 0);
 
     /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
     public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, Entry entry) => new(
         [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
         entry.PiecesPerSlice);
 
-    public ModelDiskFile GetFile(int piece)
+    public StoredModelFile GetFile(int piece)
     {
         var (low, high) = (0, _withPieces.Length - 1);
         while (low < high)
@@ -83,26 +84,26 @@ internal sealed class ModelDiskLayout
         return _withPieces[low];
     }
 
-    public IEnumerable<ModelDiskFile> GetFiles(int firstPiece, int count) => _withPieces
+    public IEnumerable<StoredModelFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 
     private static int? ReadCut(string saveFolder)
     {
-        var path = Path.Combine(saveFolder, CutFileName);
+        var path = Path.Combine(saveFolder, SliceSizeFileName);
         return FileMetadata.Read(path) is { Kind: FileKind.File, Bytes: < 16 }
             && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
             ? pieces : null;
     }
 
-    private static ModelDiskFile CreateUncut(MetainfoFileEntry file) =>
+    private static StoredModelFile CreateWhole(MetainfoFileEntry file) =>
         new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<ModelDiskFile> CreatePerSlice(MetainfoFileEntry file, long pieceLength, Entry entry)
+    private static IEnumerable<StoredModelFile> CreatePerSlice(MetainfoFileEntry file, long pieceLength, Entry entry)
     {
         var end = file.FirstPiece + file.Pieces;
         if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))
         {
-            yield return CreateUncut(file);
+            yield return CreateWhole(file);
             yield break;
         }
         for (var piece = file.FirstPiece; piece < end;)
@@ -112,7 +113,7 @@ internal sealed class ModelDiskLayout
             var next = Math.Min(end, first + count);
             var bytes = Math.Min(file.Bytes, (next - file.FirstPiece) * pieceLength)
                 - (piece - file.FirstPiece) * pieceLength;
-            yield return new ModelDiskFile(
+            yield return new StoredModelFile(
                 FormattableString.Invariant($"{file.Path}/slice-{slice:D5}"), bytes, piece, next - piece);
             piece = next;
         }

@@ -45,7 +45,7 @@ internal static class HttpRangeResponseValidator
     public static WebSeedError? CheckPartialDelivery(
         WebSeedError? error, long receivedBytes, bool isComplete)
     {
-        if (receivedBytes >= MinPartBytes) return error is { Fault: WebSeedErrorKind.Failing } ? null : error;
+        if (receivedBytes >= MinPartBytes) return error is { Kind: WebSeedErrorKind.Failing } ? null : error;
         return error is null && !isComplete
             ? new WebSeedError(
                 WebSeedErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// thread-safe.
 /// </summary>
 internal sealed class WebSeedAttacher(
-    WebSeedRegistry origins, WebSeedProxyServer shim, ITorrentEngine engine) : IDisposable
+    WebSeedRegistry origins, WebSeedProxyServer proxy, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
@@ -24,10 +24,10 @@ internal sealed class WebSeedAttacher(
         if (wanted)
         {
             _token = origins.IssueToken(content);
-            if (_token is not null) await engine.AddWebSeedAsync(key, shim.GetUrl(_token), cancellation);
+            if (_token is not null) await engine.AddWebSeedAsync(key, proxy.GetUrl(_token), cancellation);
             return;
         }
-        var url = shim.GetUrl(_token!);
+        var url = proxy.GetUrl(_token!);
         Dispose();
         await engine.RemoveWebSeedAsync(key, url, cancellation);
     }

@@ -17,7 +17,7 @@ internal sealed class WebSeedCircuitBreaker
     private WebSeedError? _diagnostic;
 
     /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
-    public WebSeedError? Diagnostic
+    public WebSeedError? LastError
     {
         get
         {
@@ -58,7 +58,7 @@ internal sealed class WebSeedCircuitBreaker
 
     public static long ComputeBackoffMs(WebSeedError error, int faultsBefore, TimingProfile timings)
     {
-        var (first, max) = error.Fault switch
+        var (first, max) = error.Kind switch
         {
             WebSeedErrorKind.WrongBytes => (timings.OriginDistrustMs, timings.OriginDistrustMs),
             _ when error.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),

@@ -26,7 +26,7 @@ internal enum WebSeedErrorKind
 /// A failed HTTP request to a model's download origin, with a description for users and the delay requested by
 /// Retry-After or a similar header (0 if none).
 /// </summary>
-internal sealed record WebSeedError(WebSeedErrorKind Fault, string Detail, long RetryAfterMs = 0)
+internal sealed record WebSeedError(WebSeedErrorKind Kind, string Detail, long RetryAfterMs = 0)
 {
     /// <summary>Whether the server denied access because the model's terms of use have not been accepted.</summary>
     public bool IsGated { get; init; }
@@ -36,5 +36,5 @@ internal sealed record WebSeedError(WebSeedErrorKind Fault, string Detail, long 
 
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
     public bool IsServerWide =>
-        Fault is WebSeedErrorKind.Busy or WebSeedErrorKind.Failing or WebSeedErrorKind.Stalled;
+        Kind is WebSeedErrorKind.Busy or WebSeedErrorKind.Failing or WebSeedErrorKind.Stalled;
 }

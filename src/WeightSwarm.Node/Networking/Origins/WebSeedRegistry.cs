@@ -101,9 +101,9 @@ internal sealed class WebSeedRegistry : IDisposable
         var now = _clock.Now.MonotonicMs;
         if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
             && model.Health.GetRemainingBackoffMs(now) > 0)
-            return DescribeBackoff(model.Health.GetRemainingBackoffMs(now), model.Health.Diagnostic);
+            return DescribeBackoff(model.Health.GetRemainingBackoffMs(now), model.Health.LastError);
         if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
-            return DescribeBackoff(server.Health.GetRemainingBackoffMs(now), server.Health.Diagnostic);
+            return DescribeBackoff(server.Health.GetRemainingBackoffMs(now), server.Health.LastError);
         return "available: nodes download from it while too few copies are online, but it never counts as a copy";
     }
 
@@ -123,7 +123,7 @@ internal sealed class WebSeedRegistry : IDisposable
     internal void RevokeToken(string token)
     {
         // A model's state holds its metadata, and is worth keeping only while it records a failure.
-        if (_modelsByToken.TryRemove(token, out var model) && model.Health.Diagnostic is null
+        if (_modelsByToken.TryRemove(token, out var model) && model.Health.LastError is null
             && !_modelsByToken.Values.Contains(model))
             _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
     }
@@ -149,7 +149,7 @@ internal sealed class WebSeedRegistry : IDisposable
     private WebSeedWarning? GetWarning(ModelWebSeedState model)
     {
         var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
-        return wait > 0 && model.Health.Diagnostic is { } diagnostic
+        return wait > 0 && model.Health.LastError is { } diagnostic
             ? new WebSeedWarning(model.Origin.ToString(),
                 $"{model.Name}: its origin {model.Origin} is {DescribeBackoff(wait, diagnostic)}")
             : null;

@@ -36,7 +36,7 @@ internal sealed class BandwidthLimiter : IDisposable
     }
 
     /// <summary>The rate limit rules that were set through the CLI and stored by the daemon.</summary>
-    public RateLimitSchedule Commanded
+    public RateLimitSchedule CliRules
     {
         get
         {
@@ -48,7 +48,7 @@ internal sealed class BandwidthLimiter : IDisposable
     public RateLimitSchedule Configured => new(RateLimitSettingsMapper.ToRules(_settings.Latest));
 
     /// <summary>All rate limit rules. Where two cover the same times, the one set through the CLI wins.</summary>
-    public RateLimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
+    public RateLimitSchedule Schedule => new([.. CliRules.Rules, .. Configured.Rules]);
 
     /// <summary>Returns the limits currently in force and when they next change.</summary>
     public EffectiveRateLimits GetCurrentDecision() =>

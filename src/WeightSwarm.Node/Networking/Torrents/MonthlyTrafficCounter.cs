@@ -55,7 +55,7 @@ internal sealed class MonthlyTrafficCounter
     public event Action? CapReached;
 
     /// <summary>The monthly cap in bytes set through the CLI, overriding the setting; 0: no cap, null: unset.</summary>
-    public long? CommandedCap
+    public long? CliCap
     {
         get
         {
@@ -77,8 +77,8 @@ internal sealed class MonthlyTrafficCounter
         }
     }
 
-    /// <summary>Durably replaces <see cref="CommandedCap"/>.</summary>
-    public void SetCommandedCap(long? bytes)
+    /// <summary>Durably replaces <see cref="CliCap"/>.</summary>
+    public void SetCliCap(long? bytes)
     {
         lock (_saveLock)
         {

@@ -92,7 +92,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         }
     }
 
-    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, EngineDescriptorLimits share) =>
+    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, TorrentEngineFileLimits share) =>
         CreateOptions(new IPEndPoint(options.BindAddress, port)) with
         {
             UsesInternet = !options.IsLoopbackOnly,

@@ -24,10 +24,10 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
     /// Asks each connected peer that stores the model and is behind NAT to open a BitTorrent connection to this node.
     /// Rate-limited, so it can be called repeatedly.
     /// </summary>
-    public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
+    public async Task RequestAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
         var behindNat = await inbox.QueryAsync(
-            core => ModelSourcePeerFinder.GetHolders(core, model).Where(n => PeerAddressReader.IsBehindNat(core, n))
+            core => ModelSourceFinder.GetHolders(core, model).Where(n => PeerAddressReader.IsBehindNat(core, n))
                 .ToList(),
             cancellation);
         var connected = behindNat.Intersect(sessions.Peers);

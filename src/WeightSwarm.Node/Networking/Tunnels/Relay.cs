@@ -137,7 +137,7 @@ internal sealed class Relay(
         public RelayPriority Priority { get; set; }
 
         public RelayPriority GetPriority(SwarmCore? core) => model is not { } id ? RelayPriority.Gossip
-            : ModelSourcePeerFinder.GetScarceSlices(core, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+            : ModelSourceFinder.GetScarceSlices(core, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
 
         public void Close()
         {

@@ -40,15 +40,15 @@ internal sealed class ReplicaPeerConnector(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {
         var (addresses, holders, needsPunch, timings) = await inbox.QueryAsync(
-            core => (ModelSourcePeerFinder.GetSourceAddresses(core, model), FindHolders(core, model, wanted),
-                ModelSourcePeerFinder.HasSourceBehindNat(core, model),
+            core => (ModelSourceFinder.GetSourceAddresses(core, model), FindHolders(core, model, wanted),
+                ModelSourceFinder.HasSourceBehindNat(core, model),
                 core?.Charter?.Policy.Timings ?? TimingProfile.Real),
             cancellation);
         if (needsPunch) await engine.PreferUtpAsync(cancellation);
         if (options.IsLoopbackOnly || holders.Count == 0)
         {
             foreach (var address in addresses) await engine.ConnectPeerAsync(key, address, cancellation);
-            await connectBack.CallAsync(model, engine, cancellation);
+            await connectBack.RequestAsync(model, engine, cancellation);
             return;
         }
         foreach (var holder in holders.Where(holder => !holder.IsDialable).Take(MaxCalled))
@@ -69,7 +69,7 @@ internal sealed class ReplicaPeerConnector(
         if (download.Schedule.ActiveMs < PunchPeriodMs)
             foreach (var address in contested.Take(MaxCalled))
                 await engine.AddDhtNodeAsync(address, cancellation);
-        if (download.Schedule.ActiveMs >= PunchLeadMs) await connectBack.CallAsync(model, engine, cancellation);
+        if (download.Schedule.ActiveMs >= PunchLeadMs) await connectBack.RequestAsync(model, engine, cancellation);
         if (due.Count == 0 && download.Tunnels.Count == 0) return;
 
         var direct = FindConnected(holders, await engine.GetPeersAsync(key, cancellation) ?? []);

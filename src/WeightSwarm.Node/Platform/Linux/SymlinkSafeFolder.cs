@@ -42,7 +42,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     {
         try
         {
-            return FileUserImpersonation.Run(_user.Value, () => work(GetEntryPath(name)));
+            return UnixUserImpersonation.Run(_user.Value, () => work(GetEntryPath(name)));
         }
         catch (UnauthorizedAccessException e)
         {
@@ -81,7 +81,7 @@ public sealed class SymlinkSafeFolder : IDisposable
         var error = 0;
         // Root may enter real folders itself: nobody can plant one that belongs to somebody else.
         var handle = linkOwner is null ? OpenHandle(GetEntryPath(name), out error)
-            : FileUserImpersonation.Run(linkOwner, () => OpenHandle(GetEntryPath(name), out error));
+            : UnixUserImpersonation.Run(linkOwner, () => OpenHandle(GetEntryPath(name), out error));
         if (handle is not null) return new SymlinkSafeFolder(handle, displayPath, linkOwner);
         if (error == LinuxFiles.NotFound) return null;
         if (error == LinuxFiles.NoAccess) throw CreateAccessDenied(name, linkOwner ?? _user.Value, null);

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>The maximum numbers of open files and peer connections for one torrent engine.</summary>
-internal readonly record struct EngineDescriptorLimits(int Files, int Connections);
+internal readonly record struct TorrentEngineFileLimits(int Files, int Connections);
 
 /// <summary>
 /// Divides the open-file limit among everything that can hold many file descriptors. The shares add up to at most the
@@ -42,10 +42,10 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     public int MinLimit => Fixed + MinShared;
 
     /// <summary>The descriptor limits of the BitTorrent engine that seeds and fetches replicas.</summary>
-    public EngineDescriptorLimits MainEngine => CreateEngineShare(GetShare(12), GetShare(16));
+    public TorrentEngineFileLimits MainEngine => CreateEngineShare(GetShare(12), GetShare(16));
 
     /// <summary>The descriptor limits of each BitTorrent engine that runs one restore or download job.</summary>
-    public EngineDescriptorLimits TemporaryEngine
+    public TorrentEngineFileLimits TemporaryEngine
     {
         get
         {
@@ -85,7 +85,7 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
 
     private int GetShare(int percent) => (int)((long)Shared * percent / 100);
 
-    private static EngineDescriptorLimits CreateEngineShare(int files, int connections) => new(
+    private static TorrentEngineFileLimits CreateEngineShare(int files, int connections) => new(
         Math.Min(files, TorrentEngineOptions.DefaultOpenFiles),
         Math.Min(connections, TorrentEngineOptions.DefaultConnections));
 }

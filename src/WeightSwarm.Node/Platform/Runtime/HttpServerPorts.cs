@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.Platform.Runtime;
 internal sealed class HttpServerPorts
 {
     /// <summary>The TCP port on 127.0.0.1; 0 until the server is listening.</summary>
-    public int Number { get; set; }
+    public int Loopback { get; set; }
 
     /// <summary>The TCP port that serves models to the LAN; 0 unless it is listening.</summary>
     public int Lan { get; set; }

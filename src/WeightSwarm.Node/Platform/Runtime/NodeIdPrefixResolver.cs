@@ -10,7 +10,7 @@ internal static class NodeIdPrefixResolver
     /// <param name="known">The candidate nodes.</param>
     /// <param name="kind">The noun for error messages, such as "node".</param>
     /// <param name="command">The command that lists the candidates, such as "peers".</param>
-    /// <exception cref="ControlException">No node or several nodes match. The message suggests candidates.</exception>
+    /// <exception cref="CommandException">No node or several nodes match. The message suggests candidates.</exception>
     public static NodeId Find(string text, IEnumerable<NodeId> known, string kind, string command)
     {
         // Tables truncate ids, sometimes with an ellipsis.
@@ -21,13 +21,13 @@ internal static class NodeIdPrefixResolver
             .ToList();
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count == 1) return ids[found[0]];
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count > 1)
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "ambiguous",
                 $"'{text}' is ambiguous and matches {FormatCandidates(found)}; give more characters of the id");
         IEnumerable<string> near = found.Count > 0 ? found.Where(_ => found.Count <= MaxCandidates)
             : NameSuggestions.Find(prefix, ids.Keys,
                 id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NotFound, "no-such-node",
             $"'{text}' does not match the id of a known {kind} (give at least the first {NodeId.MinPrefixLength} " +
             $"characters); {NameSuggestions.FormatQuestion([.. near.Select(id => ids[id].ShortId)])}`weightswarm " +

@@ -34,7 +34,7 @@ internal sealed class ConfigFile
     /// <summary>Every repeated TOML section header (<c>[[section]]</c>) in the file, in order.</summary>
     public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
 
-    public IReadOnlyList<SettingError> Faults => _faults;
+    public IReadOnlyList<SettingError> Errors => _faults;
 
     /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>
     /// <param name="path">Absolute path; empty for no file.</param>

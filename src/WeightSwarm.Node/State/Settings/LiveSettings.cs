@@ -39,9 +39,9 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
         lock (_lock)
         {
             var read = NodeSettings.Read(AtStartup.Input);
-            ReloadErrors = [.. read.Faults];
-            foreach (var fault in read.Faults) LogSettingError(fault);
-            if (read.Faults.Count > 0)
+            ReloadErrors = [.. read.Errors];
+            foreach (var fault in read.Errors) LogSettingError(fault);
+            if (read.Errors.Count > 0)
             {
                 LogReloadRejected(read.Input.File);
                 return false;

@@ -25,7 +25,7 @@ public sealed class NodeSettings
     {
         Input = input;
         _file = ConfigFile.Read(input.File, input.IsExplicit);
-        _faults.AddRange(_file.Faults);
+        _faults.AddRange(_file.Errors);
         var named = _file.Entries.Where(IsKnown).ToLookup(entry => entry.Name);
         CheckItems();
         foreach (var setting in SettingTable.All)
@@ -40,7 +40,7 @@ public sealed class NodeSettings
             }
         }
         AddDonationsFromEnvironment();
-        Faults = [.. _faults.OrderBy(fault => fault.Place.Line)];
+        Errors = [.. _faults.OrderBy(fault => fault.Place.Line)];
     }
 
     /// <summary>The sources that the settings were read from.</summary>
@@ -53,7 +53,7 @@ public sealed class NodeSettings
     public IReadOnlyList<SettingValue> Values => _values;
 
     /// <summary>All errors, with those from the file in line order.</summary>
-    public IReadOnlyList<SettingError> Faults { get; }
+    public IReadOnlyList<SettingError> Errors { get; }
 
     /// <summary>Reads the settings from all sources.</summary>
     public static NodeSettings Read(DaemonConfigSources input) => new(input);
@@ -96,12 +96,12 @@ public sealed class NodeSettings
     {
         var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);
         var place = new SettingLocation(SettingSource.Environment, sizes.Variable);
-        var (donations, problems) = DonateEnvironmentVariable.Parse(Input.Environment(sizes.Variable) ?? "");
+        var (donations, problems) = DonateVariableParser.Parse(Input.Environment(sizes.Variable) ?? "");
         _faults.AddRange(problems.Select(problem => new SettingError(place, sizes.Name, "", problem)));
         foreach (var section in GetItems(sizes.Section).ToList())
         {
             var folder = section.FirstOrDefault(value => value.Setting == paths)?.Values[0] as string ?? "";
-            if (donations.Exists(donation => donation.Path == DonateEnvironmentVariable.Normalise(folder)))
+            if (donations.Exists(donation => donation.Path == DonateVariableParser.Normalise(folder)))
                 _values.RemoveAll(section.Contains);
         }
         var item = _file.Items.Count(section => section.Name == sizes.Section);

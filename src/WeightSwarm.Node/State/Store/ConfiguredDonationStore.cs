@@ -4,13 +4,13 @@ namespace WeightSwarm.Node.State.Store;
 /// A donated folder's id and quota as set by the configuration file. If the current values differ, they were changed
 /// through the CLI.
 /// </summary>
-internal sealed record ConfigFileDonation(Guid Id, long Bytes);
+internal sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
 
 /// <summary>
 /// The quota that WEIGHTSWARM_DONATE last specified for a donated folder, whether or not it could be applied.
 /// <c>Superseded</c> is the quota from an earlier CLI command that it overrides but has not yet replaced, if any.
 /// </summary>
-internal sealed record EnvironmentDonationSize(long Bytes, long? Superseded);
+internal sealed record DonateVariableQuota(long Bytes, long? Superseded);
 
 /// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>
 internal sealed class ConfiguredDonationStore(Database database)
@@ -18,22 +18,22 @@ internal sealed class ConfiguredDonationStore(Database database)
     private const string Prefix = "configured-donation:", VariablePrefix = "donation-variable:";
 
     /// <summary>Returns the donated folder set up for a path in the configuration; null if none yet.</summary>
-    public ConfigFileDonation? Get(string path) =>
+    public ConfiguredFolderQuota? Get(string path) =>
         database.Read(session => session.GetMetaText(Prefix + path))?.Split(' ') is { } parts
-            ? new ConfigFileDonation(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture))
+            ? new ConfiguredFolderQuota(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture))
             : null;
 
     /// <summary>Durably records that the configuration file set up a donated folder.</summary>
-    public void Save(string path, ConfigFileDonation donation) => database.Write(session =>
+    public void Save(string path, ConfiguredFolderQuota donation) => database.Write(session =>
         session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
 
     /// <summary>Returns the size that WEIGHTSWARM_DONATE last specified for a path; null if it never did.</summary>
-    public EnvironmentDonationSize? GetVariable(string path) => database.Read(session =>
+    public DonateVariableQuota? GetVariable(string path) => database.Read(session =>
         session.GetMeta($"{VariablePrefix}size:{path}") is { } bytes
-            ? new EnvironmentDonationSize(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
+            ? new DonateVariableQuota(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
 
     /// <summary>Durably records the size that WEIGHTSWARM_DONATE specifies for a path.</summary>
-    public void SaveVariable(string path, EnvironmentDonationSize seen) => database.Write(session =>
+    public void SaveVariable(string path, DonateVariableQuota seen) => database.Write(session =>
         session.SetMeta($"{VariablePrefix}size:{path}", seen.Bytes)
         + session.SetMeta($"{VariablePrefix}superseded:{path}", seen.Superseded));
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>The outcome of reading a manifest or .torrent file from the content-addressed store.</summary>
-internal enum ContentReadOutcome
+internal enum StoredFileReadOutcome
 {
     /// <summary>The content is present and matches its hash.</summary>
     Found,
@@ -16,9 +16,9 @@ internal enum ContentReadOutcome
 }
 
 /// <summary>The result of reading by hash: the bytes (null unless found) and an error for the log, if any.</summary>
-internal sealed record ContentReadResult(ContentReadOutcome Outcome, byte[]? Bytes, string Detail)
+internal sealed record StoredFileReadResult(StoredFileReadOutcome Outcome, byte[]? Bytes, string Detail)
 {
-    /// <summary>Why the file was <see cref="ContentReadOutcome.Unreadable"/>; otherwise null.</summary>
+    /// <summary>Why the file was <see cref="StoredFileReadOutcome.Unreadable"/>; otherwise null.</summary>
     public Exception? Error { get; init; }
 }
 
@@ -53,7 +53,7 @@ internal sealed class ContentAddressedStore
     {
         var hash = Hash256.Compute(bytes);
         var path = GetPath(hash);
-        if (Read(hash).Outcome == ContentReadOutcome.Found) return hash;
+        if (Read(hash).Outcome == StoredFileReadOutcome.Found) return hash;
         var folder = Path.GetDirectoryName(path)!;
         if (!Directory.Exists(folder))
         {
@@ -65,7 +65,7 @@ internal sealed class ContentAddressedStore
     }
 
     /// <summary>Reads and verifies the content with the given hash.</summary>
-    public ContentReadResult Read(Hash256 hash)
+    public StoredFileReadResult Read(Hash256 hash)
     {
         var path = GetPath(hash);
         byte[] bytes;
@@ -75,13 +75,13 @@ internal sealed class ContentAddressedStore
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            return new ContentReadResult(ContentReadOutcome.Absent, null, "");
+            return new StoredFileReadResult(StoredFileReadOutcome.Absent, null, "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new ContentReadResult(ContentReadOutcome.Unreadable, null, $"{path}: {e.Message}") { Error = e };
+            return new(StoredFileReadOutcome.Unreadable, null, $"{path}: {e.Message}") { Error = e };
         }
-        return Hash256.Compute(bytes) == hash ? new ContentReadResult(ContentReadOutcome.Found, bytes, "")
+        return Hash256.Compute(bytes) == hash ? new StoredFileReadResult(StoredFileReadOutcome.Found, bytes, "")
             : Quarantine(hash, path);
     }
 
@@ -111,7 +111,7 @@ internal sealed class ContentAddressedStore
 
     /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>
     public long? GetSize(Hash256 hash) =>
-        FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
+        FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } metadata ? metadata.Bytes : null;
 
     /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
     public IReadOnlyList<Hash256> List()
@@ -133,7 +133,7 @@ internal sealed class ContentAddressedStore
         return Path.Combine(_content, name[..2], name);
     }
 
-    private ContentReadResult Quarantine(Hash256 hash, string path)
+    private StoredFileReadResult Quarantine(Hash256 hash, string path)
     {
         Directory.CreateDirectory(_quarantine);
         var quarantinePath = Path.Combine(_quarantine, $"{hash}-{Guid.NewGuid():N}");
@@ -144,9 +144,10 @@ internal sealed class ContentAddressedStore
         catch (FileNotFoundException)
         {
             // Another reader has already quarantined the file.
-            return new ContentReadResult(ContentReadOutcome.Absent, null, "");
+            return new StoredFileReadResult(StoredFileReadOutcome.Absent, null, "");
         }
-        return new ContentReadResult(
-            ContentReadOutcome.Quarantined, null, $"{path} did not match its hash and was moved to {quarantinePath}");
+        return new StoredFileReadResult(
+            StoredFileReadOutcome.Quarantined, null,
+            $"{path} did not match its hash and was moved to {quarantinePath}");
     }
 }

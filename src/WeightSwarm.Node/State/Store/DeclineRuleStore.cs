@@ -44,7 +44,7 @@ internal sealed class DeclineRuleStore(Database database)
     public bool Remove(int number) => database.Write(session =>
     {
         var models = session.Execute(
-            $"DELETE FROM meta WHERE key GLOB '{NoLongerSharedModelStore.Prefix}*' AND value = $number",
+            $"DELETE FROM meta WHERE key GLOB '{UnsharedModelStore.Prefix}*' AND value = $number",
             ("$number", number));
         return models + session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
     });

@@ -9,11 +9,11 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
 
 /// <summary>A signed gossip record that this node has accepted, in its stored form. Immutable.</summary>
-/// <param name="Register">The record's author, kind and subject.</param>
+/// <param name="Key">The record's author, kind and subject.</param>
 /// <param name="Seq">The author's sequence number.</param>
 /// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
 /// <param name="Envelope">The bytes as received.</param>
-internal sealed record StoredRecord(StoredRecordKey Register, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
+internal sealed record StoredRecord(StoredRecordKey Key, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
 
 /// <summary>
 /// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the protocol
@@ -32,7 +32,7 @@ internal sealed class GossipRecordStore(Database database)
             "seq = excluded.seq, expires_ms = excluded.expires_ms, envelope = excluded.envelope",
             records,
             record => [
-                .. ToKeyParameters(record.Register), ("$seq", SqliteColumnCodec.ToSigned(record.Seq)),
+                .. ToKeyParameters(record.Key), ("$seq", SqliteColumnCodec.ToSigned(record.Seq)),
                 ("$expires", record.ExpiresMs), ("$envelope", record.Envelope.ToArray())]);
 
     /// <summary>Loads all gossip records, ordered by author, kind and subject.</summary>
@@ -51,11 +51,11 @@ internal sealed class GossipRecordStore(Database database)
     public long Count() => database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
 
     /// <summary>Removes the gossip records with these keys in one transaction.</summary>
-    public void Delete(IEnumerable<StoredRecordKey> registers) => database.Write(session => session.ExecuteEach(
-        "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers,
+    public void Delete(IEnumerable<StoredRecordKey> keys) => database.Write(session => session.ExecuteEach(
+        "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", keys,
         ToKeyParameters));
 
-    private static (string Name, object? Value)[] ToKeyParameters(StoredRecordKey register) => [
-        ("$author", register.Author.Hash.ToArray()), ("$kind", (long)register.Kind),
-        ("$subject", register.Subject.ToArray())];
+    private static (string Name, object? Value)[] ToKeyParameters(StoredRecordKey key) => [
+        ("$author", key.Author.Hash.ToArray()), ("$kind", (long)key.Kind),
+        ("$subject", key.Subject.ToArray())];
 }

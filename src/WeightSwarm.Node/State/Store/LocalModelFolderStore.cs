@@ -19,7 +19,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
 
-    internal ModelFolderFlagStore Marks => new(database);
+    internal ModelFolderFlagStore Flags => new(database);
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
     internal IReadOnlySet<Hash256> ListIds() => database.Read(session =>

@@ -23,40 +23,40 @@ internal enum ModelFolderFlag
 /// </summary>
 internal sealed class ModelFolderFlagStore(Database database)
 {
-    public bool Has(LocalModelKey key, ModelFolderFlag mark) => GetNumber(key, mark) is not null;
+    public bool Has(LocalModelKey key, ModelFolderFlag flag) => GetNumber(key, flag) is not null;
 
-    public void Set(LocalModelKey key, ModelFolderFlag mark) => database.Write(session => Set(session, key, mark, 1));
+    public void Set(LocalModelKey key, ModelFolderFlag flag) => database.Write(session => Set(session, key, flag, 1));
 
-    public void Clear(LocalModelKey key, ModelFolderFlag mark) => database.Write(session => Clear(session, key, mark));
+    public void Clear(LocalModelKey key, ModelFolderFlag flag) => database.Write(session => Clear(session, key, flag));
 
-    public long? GetNumber(LocalModelKey key, ModelFolderFlag mark) =>
-        database.Read(session => GetNumber(session, key, mark));
+    public long? GetNumber(LocalModelKey key, ModelFolderFlag flag) =>
+        database.Read(session => GetNumber(session, key, flag));
 
     public SliceSet GetPartial(LocalModelKey key) => database.Read(session => GetPartial(session, key));
 
     public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
         ? Clear(session, key, ModelFolderFlag.Partial) : Set(session, key, ModelFolderFlag.Partial, slices.ToBitmap()));
 
-    public IReadOnlyList<LocalModelKey> List(ModelFolderFlag mark) => database.Read(session => session.Query(
-        $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
+    public IReadOnlyList<LocalModelKey> List(ModelFolderFlag flag) => database.Read(session => session.Query(
+        $"SELECT key FROM meta WHERE key GLOB 'folder:{flag}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
 
-    internal static int Set(SqlSession session, LocalModelKey key, ModelFolderFlag mark, object value) =>
-        session.SetMeta(GetKey(key, mark), value);
+    internal static int Set(SqlSession session, LocalModelKey key, ModelFolderFlag flag, object value) =>
+        session.SetMeta(GetKey(key, flag), value);
 
-    internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
-        session.SetMeta(GetKey(key, mark), null);
+    internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderFlag flag) =>
+        session.SetMeta(GetKey(key, flag), null);
 
     internal static void Move(SqlSession session, LocalModelKey from, LocalModelKey to) => session.ExecuteEach(
         "UPDATE OR REPLACE meta SET key = $to WHERE key = $from", Enum.GetValues<ModelFolderFlag>(),
-        mark => [("$from", GetKey(from, mark)), ("$to", GetKey(to, mark))]);
+        flag => [("$from", GetKey(from, flag)), ("$to", GetKey(to, flag))]);
 
-    internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
-        session.GetMeta(GetKey(key, mark));
+    internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderFlag flag) =>
+        session.GetMeta(GetKey(key, flag));
 
     internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
         session.GetMetaBytes(GetKey(key, ModelFolderFlag.Partial)) is { } bitmap
             ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
 
-    private static string GetKey(LocalModelKey key, ModelFolderFlag mark) => $"folder:{mark}:{key.Model}:{key.Folder}";
+    private static string GetKey(LocalModelKey key, ModelFolderFlag flag) => $"folder:{flag}:{key.Model}:{key.Folder}";
 }

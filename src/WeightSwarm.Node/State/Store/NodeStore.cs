@@ -26,19 +26,19 @@ internal sealed class NodeStore : IDisposable
     {
         _database = database;
         Membership = new NetworkMembershipStore(database, time);
-        Sequence = new SequenceNumberStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
+        Sequence = new SequenceNumberStore(database, new SequenceNumberFile(Path.Combine(folder, "sequence")));
         Records = new GossipRecordStore(database);
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
         Cache = new CachedSliceStore(database, Models, Entries);
         Donations = new DonatedFolderStore(database, Models, time) { Cache = Cache };
         Offers = new CatalogueSubmissionStore(database);
-        Ingest = new ImportHashCache(database, time);
+        ImportHashes = new ImportHashCache(database, time);
         Peers = new KnownPeerStore(database);
         Reputation = new PeerReputationStore(database);
         Limits = new RateLimitRuleStore(database);
         Labels = new FailureDomainLabelStore(database);
-        Drills = new TestRestoreStore(database);
+        RestoreChecks = new RestoreCheckStore(database);
         CopyHistory = new ReplicaCountHistoryStore(database);
         Scrubs = new ScrubStateStore(database, time);
         Deadlines = new DeletionDeadlineClock(database, time);
@@ -47,20 +47,20 @@ internal sealed class NodeStore : IDisposable
         Pause = new NodePauseRequestStore(database);
         UploadTotal = new UploadTotalStore(database);
         MonthlyTraffic = new MonthlyTrafficStore(database);
-        Shortages = new LowDiskSpaceDurationStore(database);
+        Shortages = new SpaceShortageStore(database);
         Declines = new DeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
         Pins = new PinnedModelStore(database);
-        Unshared = new NoLongerSharedModelStore(database);
+        Unshared = new UnsharedModelStore(database);
         ConfiguredDonations = new ConfiguredDonationStore(database);
-        Notices = new NotificationStore(database);
+        Notifications = new NotificationStore(database);
         SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
         ClosedCleanly = database.Read(
             session => session.GetMeta(CleanKey)) != 0;
-        Rescue = CorruptDatabaseRecovery.Read(database);
-        WasRebuilt = rescued && Rescue is { CopyMs: null };
+        LastRecovery = CorruptDatabaseRecovery.Read(database);
+        WasRebuilt = rescued && LastRecovery is { CopyMs: null };
         database.SetChangeCallback(OnRowChanged);
         MarkClean(0);
         SuspectSliceCount =
@@ -68,7 +68,7 @@ internal sealed class NodeStore : IDisposable
     }
 
     /// <summary>Opens or creates the store in the state folder, which must exist.</summary>
-    /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="Rescue"/>.</remarks>
+    /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="LastRecovery"/>.</remarks>
     /// <exception cref="DatabaseCorruptException">The database is corrupt and cannot be set aside.</exception>
     /// <exception cref="NodeStoreException">The database cannot be opened, or has a newer version.</exception>
     public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
@@ -101,7 +101,7 @@ internal sealed class NodeStore : IDisposable
     public bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
-    public DatabaseRecoveryInfo? Rescue { get; private set; }
+    public DatabaseRecoveryInfo? LastRecovery { get; private set; }
 
     public NetworkMembershipStore Membership { get; }
     public SequenceNumberStore Sequence { get; }
@@ -110,15 +110,15 @@ internal sealed class NodeStore : IDisposable
     public LocalModelFolderStore Models { get; }
     public LocalCatalogueEntryStore Entries { get; }
     public CatalogueSubmissionStore Offers { get; }
-    public ImportHashCache Ingest { get; }
+    public ImportHashCache ImportHashes { get; }
     public KnownPeerStore Peers { get; }
     public PeerReputationStore Reputation { get; }
     public ConfiguredDonationStore ConfiguredDonations { get; }
-    public NotificationStore Notices { get; }
+    public NotificationStore Notifications { get; }
     public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
     public FailureDomainLabelStore Labels { get; }
-    public TestRestoreStore Drills { get; }
+    public RestoreCheckStore RestoreChecks { get; }
     public ReplicaCountHistoryStore CopyHistory { get; }
     public ScrubStateStore Scrubs { get; }
     public SliceTrashStore Trash { get; }
@@ -131,11 +131,11 @@ internal sealed class NodeStore : IDisposable
 
     public MonthlyTrafficStore MonthlyTraffic { get; }
 
-    public LowDiskSpaceDurationStore Shortages { get; }
+    public SpaceShortageStore Shortages { get; }
     public DeclineRuleStore Declines { get; }
     public PeerChurnStatisticsStore Lifetimes { get; }
     public AuditResultStore Audits { get; }
-    public NoLongerSharedModelStore Unshared { get; }
+    public UnsharedModelStore Unshared { get; }
 
     public PinnedModelStore Pins { get; }
     public CachedSliceStore Cache { get; }
@@ -154,11 +154,11 @@ internal sealed class NodeStore : IDisposable
     /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
-    /// <summary>Clears <see cref="Rescue"/>, which ends the warning, and deletes the corrupt files.</summary>
-    public void ClearRescue()
+    /// <summary>Clears <see cref="LastRecovery"/>, which ends the warning, and deletes the corrupt files.</summary>
+    public void ClearLastRecovery()
     {
         CorruptDatabaseRecovery.Clear(_database);
-        Rescue = null;
+        LastRecovery = null;
     }
 
     /// <summary>Records a clean shutdown and closes the file.</summary>

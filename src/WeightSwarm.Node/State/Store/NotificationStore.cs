@@ -7,14 +7,14 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="NotifiedMs">The time of the last message that mentioned it, Unix milliseconds.</param>
 /// <param name="Occurrences">Number of occurrences reported, including the first.</param>
 /// <param name="ResolvedMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
-internal sealed record NotifiedProblem(
+internal sealed record ProblemNotification(
     string Name, string About, string Text, long NotifiedMs, int Occurrences, long ResolvedMs);
 
 /// <summary>The notification history of one recipient.</summary>
 /// <param name="SentMs">The time of the last delivered message, Unix milliseconds; 0 if there was none.</param>
 /// <param name="GapMs">Minimum delay before the next message.</param>
 /// <param name="Diagnostics">The reported problems that are open or were resolved in the last few days.</param>
-internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<NotifiedProblem> Diagnostics)
+internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<ProblemNotification> Diagnostics)
 {
     public static NotificationHistory Empty { get; } = new(0, 0, []);
 }
@@ -26,7 +26,7 @@ internal sealed class NotificationStore(Database database)
     private static readonly string[] _tables = ["receiver", "notice", "told_trouble"];
 
     /// <summary>Lists the notification recipients that were added through the CLI, ordered by address.</summary>
-    public IReadOnlyList<NotificationRecipient> ListReceivers() => database.Read(session => session.Query(
+    public IReadOnlyList<NotificationRecipient> ListRecipients() => database.Read(session => session.Query(
         "SELECT address, is_for_life FROM receiver ORDER BY address",
         row => new NotificationRecipient(row.GetString(0), row.GetInt64(1) != 0)));
 
@@ -51,7 +51,7 @@ internal sealed class NotificationStore(Database database)
     {
         var diagnostics = session.Query(
             "SELECT name, about, text, told_ms, times, over_ms FROM told_trouble WHERE address = $address",
-            row => new NotifiedProblem(
+            row => new ProblemNotification(
                 row.GetString(0), row.GetString(1), row.GetString(2), row.GetInt64(3), row.GetInt32(4),
                 row.GetInt64(5)),
             ("$address", address));

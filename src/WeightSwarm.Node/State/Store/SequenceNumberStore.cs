@@ -16,12 +16,12 @@ internal sealed class SequenceNumberStore : ISequenceNumberSource
     public const int BlockSize = 1024;
 
     private readonly Database _database;
-    private readonly SequenceHighWaterMark _mark;
+    private readonly SequenceNumberFile _mark;
     private readonly Lock _lock = new();
     private long _last;
     private long _reserved; // any lower number may have been issued
 
-    internal SequenceNumberStore(Database database, SequenceHighWaterMark mark)
+    internal SequenceNumberStore(Database database, SequenceNumberFile mark)
     {
         (_database, _mark) = (database, mark);
         var known = database.Read(session => session.Scalar("SELECT reserved FROM sequence")) ?? 0;

@@ -88,8 +88,8 @@ public sealed class StateFolder : IDisposable
     /// <exception cref="DaemonSetupException">The path exists and is not a socket.</exception>
     public void RemoveStaleControlSocket()
     {
-        if (FileMetadata.Read(ControlSocketPath) is not { } facts) return;
-        if (facts.Kind != FileKind.Socket)
+        if (FileMetadata.Read(ControlSocketPath) is not { } metadata) return;
+        if (metadata.Kind != FileKind.Socket)
             throw new DaemonSetupException(
                 $"{ControlSocketPath} is not a socket: move it away so that the daemon can create one there");
         File.Delete(ControlSocketPath);

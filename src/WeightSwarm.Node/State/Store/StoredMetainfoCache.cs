@@ -56,7 +56,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or corrupt.</exception>
     public byte[] ReadBytes(Hash256 hash)
     {
-        ContentReadResult read;
+        StoredFileReadResult read;
         try
         {
             read = store.Read(hash);

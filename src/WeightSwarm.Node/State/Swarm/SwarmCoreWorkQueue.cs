@@ -35,7 +35,7 @@ internal sealed class SwarmCoreWorkQueue
 
     internal ChannelReader<WorkItem> Reader => _work.Reader;
 
-    public static ControlException NoNetwork() => new(
+    public static CommandException NoNetwork() => new(
         CommandExitCode.Refused, "no-network",
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
@@ -63,7 +63,7 @@ internal sealed class SwarmCoreWorkQueue
     }
 
     /// <summary>Runs a read-only query on the node's protocol state machine.</summary>
-    /// <exception cref="ControlException">The node has no network.</exception>
+    /// <exception cref="CommandException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
 

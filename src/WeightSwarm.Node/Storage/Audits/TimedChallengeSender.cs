@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class TimedChallengeSender(
     ReplicaTable replica, ProofChallengeExchange exchange, SwarmCoreWorkQueue inbox, WorkPauseGate gate,
     BackgroundFailureHandler failure, ILogger<TimedChallengeSender> log)
-    : ProofChallengeSender<CoreOutput.TimedChallengeRequest>(inbox, failure)
+    : ProofChallengeSender<CoreOutput.TimedHashChallengeRequest>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;
@@ -24,11 +24,11 @@ internal sealed partial class TimedChallengeSender(
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(
-        CoreOutput.TimedChallengeRequest request, CancellationToken cancellation) =>
-        new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
+        CoreOutput.TimedHashChallengeRequest request, CancellationToken cancellation) =>
+        new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
 
     private async Task<TimedHashOutcome> ChallengeAsync(
-        CoreOutput.TimedChallengeRequest request, CancellationToken cancellation)
+        CoreOutput.TimedHashChallengeRequest request, CancellationToken cancellation)
     {
         var (copy, timeout) = (request.Copy, TimeSpan.FromMilliseconds(request.TimeoutMs));
         if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedHashOutcome.Unknown;

@@ -29,7 +29,7 @@ internal enum DonateOutcome
     Overlaps,
     NotWritable,
     /// <summary>The donated folder at that path is unavailable.</summary>
-    Away,
+    Unavailable,
     /// <summary>The daemon runs in a container, and the folder is not on a persistent volume.</summary>
     NotOnVolume,
 }

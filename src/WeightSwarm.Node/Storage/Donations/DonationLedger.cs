@@ -384,7 +384,8 @@ internal sealed class DonationLedger
     {
         var (_, fault, volume, _) = _probe.Examine(known);
         if (volume is null)
-            return DonateResult.Reject(DonateOutcome.Away, $"the donated folder {known.Path} is unavailable: {fault}");
+            return DonateResult.Reject(
+                DonateOutcome.Unavailable, $"the donated folder {known.Path} is unavailable: {fault}");
         if (_validator.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection)
             return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);

@@ -67,7 +67,7 @@ internal sealed record ExistingDonatedFolder(
         var fault = DonatedFolderFault.NotWritable(
             donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
         return DonateResult.Reject(
-            DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");
+            DonateOutcome.Unavailable, $"{fault}. `weightswarm restore --from` works without write access");
     }
 
     private static DonatedFolderMarkerFile? TryReadMarker(string path)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
 /// because peers cannot make copies while it is stopped.
 /// </summary>
-internal sealed class LowSpacePolicy(LowDiskSpaceDurationStore store, Clock clock)
+internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
 {
     private const long SaveIntervalMs = 600_000;
 

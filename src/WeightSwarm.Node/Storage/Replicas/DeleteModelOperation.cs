@@ -51,7 +51,7 @@ internal sealed partial class DeleteModelOperation(
     public async Task UpdateAsync(CancellationToken stopping)
     {
         if (clock.Now.MonotonicMs < _retryAtMs) return;
-        foreach (var key in store.Models.Marks.List(ModelFolderFlag.Delete))
+        foreach (var key in store.Models.Flags.List(ModelFolderFlag.Delete))
             if (store.Models.Find(key) is { } local)
                 await EraseAsync(local, stopping);
     }

@@ -25,7 +25,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed partial class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
-    DonatedDataEraser eraser, FileDeduplicator merger, StopSharingModelOperation unsharing,
+    DonatedDataEraser eraser, FileDeduplicator deduplicator, StopSharingModelOperation unsharing,
     UncataloguedModelEvictor unlisted,
     ILogger<DonatedSpaceReclaimer> log)
 {
@@ -75,7 +75,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     {
         var id = status.Donation.Id;
         if (status.State == DonatedFolderState.Away) _measured.Remove(id);
-        else if (!_measured.Contains(id) && !merger.IsPending(id)
+        else if (!_measured.Contains(id) && !deduplicator.IsPending(id)
             && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending)) _measured.Add(id);
         return _measured.Contains(id);
     }
@@ -93,7 +93,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     public void MarkHandovers()
     {
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
-        var marks = store.Models.Marks;
+        var marks = store.Models.Flags;
         var marked = marks.List(ModelFolderFlag.Handover).ToHashSet();
         if (returning.Count == 0 && marked.Count == 0) return;
         foreach (var (replica, folder) in table.ListFolders())
@@ -164,7 +164,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     {
         // Incomplete slices cannot be handed over either.
         var models = localModels.Where(m => FindServedElsewhere(m) is null)
-            .Where(m => !m.Verified.IsEmpty || store.Models.Marks.GetPartial(m.Key).IsEmpty)
+            .Where(m => !m.Verified.IsEmpty || store.Models.Flags.GetPartial(m.Key).IsEmpty)
             .Select(m => m.Key.Model).ToList();
         return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
@@ -188,14 +188,14 @@ internal sealed partial class DonatedSpaceReclaimer(
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {
-        if (store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)) return true;
+        if (store.Models.Flags.Has(local.Key, ModelFolderFlag.Delete)) return true;
         if (table.Find(local.Key) is not var (replica, folder)) return false;
         if (replica.IsBusy || folder.Scan.IsPending || !replica.Moving.IsEmpty) return true;
         if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
             return store.Trash.ListSlices(local.Key).Count > 0;
         return donation.DeadlineMs is not null
             || replica.Listing != ModelCatalogueState.Local
-            && store.Models.Marks.Has(local.Key, ModelFolderFlag.Handover);
+            && store.Models.Flags.Has(local.Key, ModelFolderFlag.Handover);
     }
 
     /// <summary>Removes a model's folder from the database and the torrent engine. No files are touched.</summary>

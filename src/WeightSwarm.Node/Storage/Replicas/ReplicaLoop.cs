@@ -28,8 +28,8 @@ internal sealed class ReplicaLoop(
     StoredSliceTracker holdings,
     UserFileSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair, ModelTorrentManager torrents,
     TorrentEngineEventHandler events,
-    StopSharingModelOperation unsharing, DownloadedModelImporter arrivals, FileDeduplicator merger,
-    ReplicaStatePoller update,
+    StopSharingModelOperation unsharing, DownloadedModelImporter importer, FileDeduplicator deduplicator,
+    ReplicaStatePoller poller,
     ReplicaReconciler reconciler, SliceMover mover, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
@@ -83,7 +83,7 @@ internal sealed class ReplicaLoop(
         await Task.Yield();
         await foreach (var work in queue.Reader.ReadAllAsync(stopping))
         {
-            if (work is not ReplicaWorkQueue.PollReplicasRequest) update.OnActivity();
+            if (work is not ReplicaWorkQueue.PollReplicasRequest) poller.OnActivity();
             await DispatchAsync(work, stopping);
         }
     }
@@ -102,16 +102,16 @@ internal sealed class ReplicaLoop(
         ReplicaWorkQueue.TorrentEventReceived engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
         ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
-        ReplicaWorkQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
+        ReplicaWorkQueue.FilesCompared compared => deduplicator.OnComparedAsync(compared, stopping),
         ReplicaWorkQueue.TrashSliceRequest request => MoveToTrashAsync(request, stopping),
         ReplicaWorkQueue.EvictSliceRequest evict => EvictAsync(evict, stopping),
         ReplicaWorkQueue.SliceChecked found =>
             CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
         ReplicaWorkQueue.SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
         ReplicaWorkQueue.ImportDownloadRequest ingest =>
-            CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
+            CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
         ReplicaWorkQueue.ReconcileReplicasRequest reconcile =>
-            CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
+            CompleteAsync(reconcile.Done, poller.ReconcileAsync(stopping)),
         ReplicaWorkQueue.SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
         ReplicaWorkQueue.RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),
         ReplicaWorkQueue.StopSharingRequest unshare =>
@@ -119,7 +119,7 @@ internal sealed class ReplicaLoop(
         ReplicaWorkQueue.CancelDrainRequest end => EndDrain(end),
         ReplicaWorkQueue.CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
         ReplicaWorkQueue.DialBackRequested called => DialBackAsync(called, stopping),
-        ReplicaWorkQueue.PollReplicasRequest => update.RunAsync(stopping),
+        ReplicaWorkQueue.PollReplicasRequest => poller.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of work item"),
     };
 
@@ -157,7 +157,7 @@ internal sealed class ReplicaLoop(
         await reconciler.RunAsync(evict.Model, stopping);
         if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
         // With the old requests, the planner would free the same space again.
-        update.PublishDemands();
+        poller.PublishDemands();
         holdings.PublishEvictionEnded(evict.Model, evict.Slice);
     }
 
@@ -170,7 +170,7 @@ internal sealed class ReplicaLoop(
 
     private Task EndDrain(ReplicaWorkQueue.CancelDrainRequest end)
     {
-        end.Done.SetResult(update.EndDrain());
+        end.Done.SetResult(poller.EndDrain());
         return Task.CompletedTask;
     }
 }

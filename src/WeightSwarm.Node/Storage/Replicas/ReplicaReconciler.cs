@@ -65,7 +65,7 @@ internal sealed partial class ReplicaReconciler(
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
-        store.Models.Marks.Set(key, ModelFolderFlag.Scan);
+        store.Models.Flags.Set(key, ModelFolderFlag.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(rebuild.Entry.Model, key.Folder);
         await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
@@ -138,7 +138,7 @@ internal sealed partial class ReplicaReconciler(
             if (store.Entries.Get(model) is null && listing.Entry is { } entry) store.Entries.Save(entry);
             return isFinal;
         }
-        var isShared = listing.Shares(content.Entry);
+        var isShared = listing.CanSeed(content.Entry);
         var isResliced = (replica?.Entry ?? store.Entries.Get(model)) is { } old
             && !LocalCatalogueEntryStore.HaveSameSlices(old, content.Entry);
         if (replica is not null && !isResliced && replica.IsShared == isShared

@@ -21,8 +21,8 @@ internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
     ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes,
-    MissingDiskLossReporter absent, WebSeedFallbackManager origins, SliceTrashBin trash, SliceMover mover,
-    DonatedSpaceReclaimer returns, FileDeduplicator merger, ReplicaReconciler reconciler,
+    LostDiskReporter lostDisks, WebSeedFallbackManager origins, SliceTrashBin trash, SliceMover mover,
+    DonatedSpaceReclaimer reclaimer, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
     DeleteModelOperation deletion, StopSharingModelOperation unsharing, UnrecordedSliceScanner scanner, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
@@ -61,7 +61,7 @@ internal sealed class ReplicaStatePoller(
             await origins.UpdateAsync(replica, stopping);
             await torrents.LiftBansAsync(replica, stopping);
         }
-        merger.Update(stopping);
+        deduplicator.Update(stopping);
         await FreeSpaceAsync(stopping);
         // Off the loop, because a check may touch a disk that hangs.
         if (_clearing.IsCompleted && warnings.All.Count > 0) _clearing = Task.Run(warnings.ClearResolved, stopping);
@@ -72,7 +72,7 @@ internal sealed class ReplicaStatePoller(
     public async Task ReconcileAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
-        returns.MarkHandovers();
+        reclaimer.MarkHandovers();
         await reconciler.RunAsync(stopping);
         foreach (var replica in table.Models.Values) Scan(replica, stopping);
     }
@@ -94,7 +94,7 @@ internal sealed class ReplicaStatePoller(
     /// <summary>Tells the planner how much space must be freed, without waiting for the next poll.</summary>
     public void PublishDemands()
     {
-        if (_timings is not null) returns.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
+        if (_timings is not null) reclaimer.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
     }
 
     /// <summary>Frees donated space: moves slices, empties trash, and unregisters emptied folders.</summary>
@@ -108,16 +108,16 @@ internal sealed class ReplicaStatePoller(
         if (timings is null) return;
         _timings = timings;
         var donations = ledger.GetStatus();
-        await mover.UpdateAsync(returns.PublishDemands(donations, timings, _isClockSuspect), stopping);
+        await mover.UpdateAsync(reclaimer.PublishDemands(donations, timings, _isClockSuspect), stopping);
         await trash.UpdateAsync(
-            donations.Where(d => returns.IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings,
+            donations.Where(d => reclaimer.IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings,
             stopping);
-        await returns.FinishReturnAsync(donations, timings, stopping);
+        await reclaimer.FinishReturnAsync(donations, timings, stopping);
         foreach (var status in donations.Where(status => status.NeedsRecount))
             await ledger.RecountAsync(status.Donation.Id, stopping);
         if (clock.Now.MonotonicMs - _plannedAtMs < timings.PlanMs) return;
         _plannedAtMs = clock.Now.MonotonicMs;
-        await absent.UpdateAsync(donations, timings, stopping);
+        await lostDisks.UpdateAsync(donations, timings, stopping);
         if (++_plans % (table.Models.Count > ManyModels ? PlansPerLargeRecount : PlansPerRecount) == 0)
             queue.RunInBackground(() => RecountAsync(donations));
     }

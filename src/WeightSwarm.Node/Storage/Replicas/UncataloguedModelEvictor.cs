@@ -32,7 +32,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
                 else blocked.TryAdd(slices.Key, new BlockedSliceDeletion(demand.Reason, SliceSet.Create(slices)));
         }
-        foreach (var (_, replica) in table.Models) replica.BlockedRelease = blocked.GetValueOrDefault(replica);
+        foreach (var (_, replica) in table.Models) replica.BlockedDeletion = blocked.GetValueOrDefault(replica);
     }
 
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;

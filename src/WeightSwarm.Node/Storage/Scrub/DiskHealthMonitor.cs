@@ -74,7 +74,7 @@ internal sealed partial class DiskHealthMonitor(
         return today.Any(f => f.BadPieces > 0 && f.Description.StartsWith(path, StringComparison.Ordinal)) ? 0 : 1;
     }
 
-    private static int CountPiecesInSlice(StoredModelSnapshot model, ModelDiskFile file, int piece)
+    private static int CountPiecesInSlice(StoredModelSnapshot model, StoredModelFile file, int piece)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(model.Content.Entry.GetSliceIndex(piece));
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);

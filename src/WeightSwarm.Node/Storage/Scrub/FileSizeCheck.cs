@@ -15,7 +15,7 @@ internal static class FileSizeCheck
     /// Samples up to <see cref="MaxFrequentFiles"/> stored files, round-robin across donated folders and models. The
     /// same models always yield the same files, which keeps their inodes cached.
     /// </summary>
-    public static List<(StoredModelSnapshot Model, ModelDiskFile File)> SelectSample(
+    public static List<(StoredModelSnapshot Model, StoredModelFile File)> SelectSample(
         IEnumerable<StoredModelSnapshot> models) =>
     [
         .. models.OrderBy(model => model.Key.Model).ThenBy(model => model.Key.Folder, StringComparer.Ordinal)
@@ -29,7 +29,7 @@ internal static class FileSizeCheck
     ];
 
     /// <summary>Whether a held piece of the file is missing.</summary>
-    public static bool IsAbsent(StoredModelSnapshot model, ModelDiskFile file, IScrubReader reader) =>
+    public static bool IsAbsent(StoredModelSnapshot model, StoredModelFile file, IScrubReader reader) =>
         FindAbsent(model, file, reader).Any();
 
     /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
@@ -48,10 +48,10 @@ internal static class FileSizeCheck
         ];
     }
 
-    private static bool IsHeld(StoredModelSnapshot model, ModelDiskFile file) =>
+    private static bool IsHeld(StoredModelSnapshot model, StoredModelFile file) =>
         ListHeldSlices(model, file).Any();
 
-    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, ModelDiskFile file)
+    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, StoredModelFile file)
     {
         if (file.Pieces == 0) return [];
         var first = model.Content.Entry.GetSliceIndex(file.FirstPiece);
@@ -59,7 +59,8 @@ internal static class FileSizeCheck
         return Enumerable.Range(first, last - first + 1).Where(model.Held.Contains);
     }
 
-    private static IEnumerable<BadPiece> FindAbsent(StoredModelSnapshot model, ModelDiskFile file, IScrubReader reader)
+    private static IEnumerable<BadPiece> FindAbsent(
+        StoredModelSnapshot model, StoredModelFile file, IScrubReader reader)
     {
         var (entry, pieceLength) = (model.Content.Entry, model.Content.Metainfo.PieceLength);
         var path = Path.Combine(model.Root, file.Path);

@@ -31,7 +31,7 @@ internal sealed partial class ScrubLoop(
     private Dictionary<LocalModelKey, StoredModelSnapshot> _surveyed = [];
     private long? _surveyedMs, _runMs;
     private long _urgentRequests;
-    private List<(StoredModelSnapshot Model, ModelDiskFile File)>? _sample;
+    private List<(StoredModelSnapshot Model, StoredModelFile File)>? _sample;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

@@ -22,7 +22,7 @@ public sealed class ConfigTests : IDisposable
         if (isUncommented)
             text = string.Join('\n', text.Split('\n').Select(line => line is ['#', not ' ', ..] ? line[1..] : line));
         var settings = Read(text);
-        Assert.Empty(settings.Faults.Select(fault => $"{fault}"));
+        Assert.Empty(settings.Errors.Select(fault => $"{fault}"));
         Assert.Equal(isUncommented ? SettingTable.All.Length : 0, settings.Values.Count);
     }
 

@@ -16,15 +16,15 @@ public sealed class LoadedTorrentTests
     [Fact]
     public void Announce_DuringACheck_IsDeferredUntilItEnds()
     {
-        Assert.False(_torrent.TryAnnounce(2));
+        Assert.False(_torrent.TryMarkReported(2));
         Assert.False(_torrent.Finish());
 
         var (pieces, finished) = _torrent.EndCheck([true, false, true, false]);
 
         Assert.Equal([0, 2], pieces);
         Assert.True(finished);
-        Assert.False(_torrent.TryAnnounce(2));
-        Assert.True(_torrent.TryAnnounce(1));
+        Assert.False(_torrent.TryMarkReported(2));
+        Assert.True(_torrent.TryMarkReported(1));
         Assert.True(_torrent.Finish());
     }
 
@@ -32,7 +32,7 @@ public sealed class LoadedTorrentTests
     public void CatchUp_AfterLostAlerts_ReturnsUnannouncedPieces()
     {
         _torrent.EndCheck(new bool[4]);
-        _torrent.TryAnnounce(1);
+        _torrent.TryMarkReported(1);
 
         Assert.Equal([0, 3], _torrent.CatchUp([true, true, false, true]));
         Assert.Empty(_torrent.CatchUp([true, true, false, true]));

@@ -31,7 +31,7 @@ internal sealed class DeclinedModelIndex
     private void MatchModel(Entry model)
     {
         _model = model;
-        var subject = new DeclineRuleInput(model);
+        var subject = new ModelMatchProperties(model);
         foreach (var (node, rules) in _nodesWithRules) _matches[node] = rules.FindMatchingRule(subject);
     }
 }

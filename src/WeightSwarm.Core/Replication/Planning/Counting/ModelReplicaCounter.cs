@@ -10,7 +10,7 @@ internal enum ReplicaCountingDecision
 { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
 /// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
-internal enum ClaimCountingDecision : byte
+internal enum FetchClaimStatus : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
@@ -46,8 +46,8 @@ internal sealed class ModelReplicaCounter
     private readonly int[] _nodeIndexes;
     private readonly ReplicaCountingDecision[] _statuses;
     private readonly int[] _order;
-    private readonly List<(SliceFetchAnnouncement Claim, int Node)> _valid = [];
-    private readonly Predicate<(SliceFetchAnnouncement Claim, int Node)> _doesNotFit, _isOnProbation;
+    private readonly List<(FetchClaim Claim, int Node)> _valid = [];
+    private readonly Predicate<(FetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
     private int _physical, _holders, _sources;
     private long _shortestAbsence;
 
@@ -88,7 +88,7 @@ internal sealed class ModelReplicaCounter
     /// <summary>
     /// The fetch claims that count as replicas in progress, in order of precedence, with node indexes.
     /// </summary>
-    public IReadOnlyList<(SliceFetchAnnouncement Claim, int Node)> ValidClaims => _valid;
+    public IReadOnlyList<(FetchClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
     /// Counts the replicas of a slice. The planner clears <paramref name="withOwnClaim"/> to find out whether the slice
@@ -125,17 +125,17 @@ internal sealed class ModelReplicaCounter
     /// <summary>
     /// Decides whether a fetch claim is credible. Does not check whether its failure domain already has a replica.
     /// </summary>
-    public ClaimCountingDecision EvaluateClaim(SliceFetchAnnouncement claim, int node, RepairUrgency urgency) =>
-        node < 0 ? ClaimCountingDecision.NoRecord
-        : _nodes.IsHolding(node) ? ClaimCountingDecision.Holds
-        : _nodes.Presences[node] != NodeOnlineStatus.Present ? ClaimCountingDecision.Absent
-        : _nodes.Nodes[node].BreaksClaims ? ClaimCountingDecision.Broken
-        : claim.IsDisproved ? ClaimCountingDecision.Disproved
-        : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs
-            ? ClaimCountingDecision.Stalled
-        : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs
-            ? ClaimCountingDecision.Overdue
-        : ClaimCountingDecision.Counted;
+    public FetchClaimStatus EvaluateClaim(FetchClaim claim, int node, RepairUrgency urgency) =>
+        node < 0 ? FetchClaimStatus.NoRecord
+        : _nodes.IsHolding(node) ? FetchClaimStatus.Holds
+        : _nodes.Presences[node] != NodeOnlineStatus.Present ? FetchClaimStatus.Absent
+        : _nodes.Nodes[node].BreaksClaims ? FetchClaimStatus.Broken
+        : claim.IsDisproved ? FetchClaimStatus.Disproved
+        : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs
+            ? FetchClaimStatus.Stalled
+        : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetFetchDelays(urgency).MaxFetchMs
+            ? FetchClaimStatus.Overdue
+        : FetchClaimStatus.Counted;
 
     private (bool, bool, NodeOnlineStatus, int) GetSortKey(int holder)
     {
@@ -205,12 +205,12 @@ internal sealed class ModelReplicaCounter
 
     /// <summary>Whether the node reports that the volume with this model slice is unavailable.</summary>
     public bool IsAway(int holder, int slice) =>
-        !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
+        !Model.Holders[holder].Unavailable.IsEmpty && Model.Holders[holder].Unavailable.Contains(slice);
 
     /// <summary>Returns how long a node's storage volume has been unavailable, at least 1 ms.</summary>
     public long GetAwayMs(int holder)
     {
-        var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
+        var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].UnavailableSinceMs;
         // A date from a clock that was ahead must not keep a missing volume counted until that date.
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
@@ -280,10 +280,10 @@ internal sealed class ModelReplicaCounter
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
             var status = EvaluateClaim(claim, node, urgency);
-            if (status == ClaimCountingDecision.Counted) _valid.Add((claim, node));
+            if (status == FetchClaimStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
-            else if (status is ClaimCountingDecision.Stalled or ClaimCountingDecision.Overdue
-                or ClaimCountingDecision.Disproved)
+            else if (status is FetchClaimStatus.Stalled or FetchClaimStatus.Overdue
+                or FetchClaimStatus.Disproved)
                 _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
@@ -296,7 +296,7 @@ internal sealed class ModelReplicaCounter
     /// Returns true if a fetch claim does not count, because its failure domain is taken or the limit on untrusted
     /// nodes is reached. Otherwise marks the node and its failure domains as taken, which affects later claims.
     /// </summary>
-    private bool DoesNotFit((SliceFetchAnnouncement Claim, int Node) claim)
+    private bool DoesNotFit((FetchClaim Claim, int Node) claim)
     {
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
         if (_nodes.OnProbation[claim.Node])

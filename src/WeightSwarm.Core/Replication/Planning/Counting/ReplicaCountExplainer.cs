@@ -85,12 +85,12 @@ internal sealed class ReplicaCountExplainer(
         {
             var node = nodes.Find(claims[i].Node);
             var counts = IsValid(claims[i].Node);
-            var status = counts ? ClaimCountingDecision.Counted : tally.EvaluateClaim(claims[i], node, urgency);
+            var status = counts ? FetchClaimStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
             // A holder's stale claim adds nothing to the verdict on its replica.
             if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
-            if (!counts && status == ClaimCountingDecision.Counted)
+            if (!counts && status == FetchClaimStatus.Counted)
                 status = nodes.FindOccupiedConflict(node, out _) >= 0
-                    ? ClaimCountingDecision.Duplicate : ClaimCountingDecision.Probation;
+                    ? FetchClaimStatus.Duplicate : FetchClaimStatus.Probation;
             verdicts.Add(
                 new ReplicaCountingExplanation(
                     claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
@@ -114,26 +114,26 @@ internal sealed class ReplicaCountExplainer(
     }
 
     private string ExplainClaim(
-        SliceFetchAnnouncement claim, int node, ClaimCountingDecision status, RepairUrgency urgency)
+        FetchClaim claim, int node, FetchClaimStatus status, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         switch (status)
         {
-            case ClaimCountingDecision.Counted: return $"in progress: {fetched}";
-            case ClaimCountingDecision.NoRecord: return "download ignored: the node has not been seen recently";
-            case ClaimCountingDecision.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
-            case ClaimCountingDecision.Stalled:
-                var limit = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
+            case FetchClaimStatus.Counted: return $"in progress: {fetched}";
+            case FetchClaimStatus.NoRecord: return "download ignored: the node has not been seen recently";
+            case FetchClaimStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
+            case FetchClaimStatus.Stalled:
+                var limit = DurationFormatter.FormatCompact(nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs);
                 var none = claim.IsSuspect ? "no proven progress" : "no progress";
                 return $"download ignored: {fetched}, {none} for more than {limit}";
-            case ClaimCountingDecision.Overdue:
-                var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
+            case FetchClaimStatus.Overdue:
+                var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetFetchDelays(urgency).MaxFetchMs);
                 return $"download ignored: {fetched}, not finished within {maxDuration}";
-            case ClaimCountingDecision.Disproved:
+            case FetchClaimStatus.Disproved:
                 return $"download ignored: {fetched}, but the node could not prove that progress";
-            case ClaimCountingDecision.Broken:
+            case FetchClaimStatus.Broken:
                 return "download ignored: the node announced earlier downloads and did not finish them";
-            case ClaimCountingDecision.Probation: return "download ignored: " + DescribeProbation(node);
+            case FetchClaimStatus.Probation: return "download ignored: " + DescribeProbation(node);
             default:
                 return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
         }

@@ -38,7 +38,8 @@ public readonly record struct UniformSliceRange(int First, int Count)
     {
         if (model.Entry.SliceLeaves[slice] != model.Entry.SliceLeaves[slice - 1]) return false;
         foreach (var holder in model.Holders)
-            if (Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash) || Differs(holder.Away)
+            if (Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash)
+                || Differs(holder.Unavailable)
                 || !view.FailedAudits.IsEmpty && (HasFailed(holder, slice) || HasFailed(holder, slice - 1)))
                 return false;
         return true;

@@ -67,7 +67,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
             .Where(node => !node.BreaksClaims),
     ];
 
-    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<SliceFetchAnnouncement> claims, long bytes)
+    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<FetchClaim> claims, long bytes)
     {
         var done = claims.Sum(claim => entry.GetSliceBytes(claim.Slice) * claim.ProgressPercent / 100);
         var tookMs = now.MonotonicMs - claims.Min(claim => claim.StartedMs);
@@ -81,7 +81,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     private NextReplicaTimeEstimate EstimateStart(ModelReplicationSnapshot model, SliceReplicaCount count, long bytes)
     {
         var timings = view.Policy.Timings;
-        var waits = timings.GetAcquireDelays(count.Urgency);
+        var waits = timings.GetFetchDelays(count.Urgency);
         var holders = model.Holders.Where(holder => !holder.Verified.IsEmpty).Select(holder => holder.Node)
             .ToImmutableSortedSet();
         var started = view.Nodes.Values

@@ -47,7 +47,7 @@ public static class SpaceShortfallCalculator
     private static long GetMostFreeBytes(PlannerNodeTable nodes, int node) =>
         nodes.Presences[node] <= NodeOnlineStatus.Recent
         && nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member
-            ? SizeQuantiser.GetUpperBound(member.FreeBytes) : 0;
+            ? PublishedSizeQuantiser.GetUpperBound(member.FreeBytes) : 0;
 
     private static bool MayStore(PlannerNodeTable nodes, int node, Entry model) =>
         !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0

@@ -13,7 +13,7 @@ internal static class FetchCancellationRule
     private const int NoCancelPercent = 90;
 
     /// <summary>Whether enough of a fetch remains that it is worth cancelling.</summary>
-    public static bool MayCancel(SliceFetchAnnouncement claim) => claim.ProgressPercent < NoCancelPercent;
+    public static bool MayCancel(FetchClaim claim) => claim.ProgressPercent < NoCancelPercent;
 
     /// <summary>
     /// Returns why this node should stop fetching a slice, or null to continue. <paramref name="count"/> must be the
@@ -21,7 +21,7 @@ internal static class FetchCancellationRule
     /// that this node wants the slice even if it has enough replicas, as for a pinned model.
     /// </summary>
     public static string? FindCancelReason(
-        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchAnnouncement claim,
+        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, FetchClaim claim,
         LocalPlannerInput own, bool completesCopy)
     {
         if (!MayCancel(claim)) return null;
@@ -43,7 +43,7 @@ internal static class FetchCancellationRule
     /// Returns a reason to cancel if this node's failure domain already has a replica or a higher-ranked fetch.
     /// </summary>
     private static string? FindDomainConflict(
-        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchAnnouncement claim)
+        PlannerNodeTable nodes, ModelReplicaCounter tally, FetchClaim claim)
     {
         if (nodes.Self < 0) return null;
         foreach (var domain in nodes.Domains[nodes.Self])
@@ -59,13 +59,13 @@ internal static class FetchCancellationRule
     }
 
     /// <summary>Returns this node's announcement that it is fetching a model slice, as peers will see it.</summary>
-    public static SliceFetchAnnouncement GetOwnClaim(
+    public static FetchClaim GetOwnClaim(
         PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;
         for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
             if (claims[i].Node == nodes.View.Self)
                 return claims[i];
-        return new SliceFetchAnnouncement(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
+        return new FetchClaim(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
     }
 }

@@ -16,7 +16,7 @@ internal readonly record struct HigherRankedFetchers(int Count, int Slices)
     /// too few to make the missing replicas, and 1 if they are just enough. Each extra node adds 1, because if all of
     /// them are slow, the source is probably the cause. A last replica that nobody is fetching needs two nodes.
     /// </summary>
-    public int GetPatience(SliceReplicaTally tally)
+    public int GetTimeoutFactor(SliceReplicaTally tally)
     {
         var wanted = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 } ? Math.Max(2, tally.Need) : tally.Need;
         return Math.Max(0, Count - wanted + 1);

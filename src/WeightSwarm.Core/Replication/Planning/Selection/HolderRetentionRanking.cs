@@ -82,10 +82,10 @@ internal sealed class HolderRetentionRanking
     {
         if (!holder.Holding.Releasing.IsEmpty) return false;
         if (holder.Slices == model.Entry.Slices) return true;
-        var missingBytes = HeldModelPortion.GetBytes(
+        var missingBytes = NodeModelProgress.GetBytes(
             model.Entry, Enumerable.Range(0, model.Entry.Slices).Except(holder.Holding.Verified.Slices));
         // With an exact test, rounding could cost a keeper its place halfway, and it would trim what it has fetched.
-        return HeldModelPortion.MayFit(missingBytes, holder.Node.FreeBytes) && !holder.Holding.InPlace
+        return NodeModelProgress.MayFit(missingBytes, holder.Node.FreeBytes) && !holder.Holding.InPlace
             && !holder.Node.AcceptsNothingNew && holder.Node.Declines.FindMatchingRule(model.Entry) is null;
     }
 }

@@ -41,11 +41,11 @@ internal sealed record LocalPlannerInput
     /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; init; } = [];
     /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
-    public (Hash256 Model, SliceSet Slices)? RoomMadeFor { get; init; }
+    public (Hash256 Model, SliceSet Slices)? SpaceFreedFor { get; init; }
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Base number of concurrent fetches, which <see cref="FetchAnnouncementBudget"/> adjusts for free space, slice
+    /// Base number of concurrent fetches, which <see cref="FetchClaimBudget"/> adjusts for free space, slice
     /// size and <see cref="Throughput"/>.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
@@ -62,8 +62,8 @@ internal sealed record LocalPlannerInput
 
     /// <summary>
     /// Returns the slices of a model to fetch without waiting for other nodes: all if it is pinned, and otherwise those
-    /// in <see cref="RoomMadeFor"/>.
+    /// in <see cref="SpaceFreedFor"/>.
     /// </summary>
     public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
-        : RoomMadeFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
+        : SpaceFreedFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

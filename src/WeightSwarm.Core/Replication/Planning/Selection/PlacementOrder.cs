@@ -22,16 +22,16 @@ internal sealed class PlacementOrder
     public PlacementOrder(PlannerNodeTable nodes, Entry model)
     {
         _nodes = nodes;
-        _modelBytes = HeldModelPortion.GetBytes(model, Enumerable.Range(0, model.Slices));
+        _modelBytes = NodeModelProgress.GetBytes(model, Enumerable.Range(0, model.Slices));
         Digest = ComputeDigest(nodes.View.EpochSalt, model);
-        Shares = nodes.View.Find(model.ModelId) is { } seen ? HeldModelPortion.Collect(nodes, seen) : [];
+        Shares = nodes.View.Find(model.ModelId) is { } seen ? NodeModelProgress.Collect(nodes, seen) : [];
     }
 
     /// <summary>The result of <see cref="ComputeDigest"/> for this model.</summary>
     public ulong Digest { get; }
 
     /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
-    public SortedList<int, HeldModelPortion> Shares { get; }
+    public SortedList<int, NodeModelProgress> Shares { get; }
 
     /// <summary>
     /// Returns the order digest that ranks nodes for a whole model. It is that of the first slice group, so that for a
@@ -58,7 +58,7 @@ internal sealed class PlacementOrder
     /// on the node. Nodes learn of fetches at different times, and must agree on this order regardless.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
-        node, IsWorking(node) && HeldModelPortion.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
+        node, IsWorking(node) && NodeModelProgress.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
 
     private ulong GetKey(int node, bool isWorking)
     {

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// deleted other replicas. They get free space before any repair. Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
-    LocalPlannerInput own, FetchAnnouncementBudget budget, TimingProfile timings)
+    LocalPlannerInput own, FetchClaimBudget budget, TimingProfile timings)
 {
     private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
 

@@ -194,11 +194,11 @@ internal sealed class ReplicaPlacementRanker
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
-    private bool WillContinue(int node, HeldModelPortion share, RepairUrgency urgency, long bytes)
+    private bool WillContinue(int node, NodeModelProgress share, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.U2 ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
-        return share.IdleMs <= _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs && _nodes.Presences[node] <= presence
+        return share.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
             && MayTake(node);
     }

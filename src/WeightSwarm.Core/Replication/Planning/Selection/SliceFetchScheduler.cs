@@ -27,7 +27,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// once.</para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
-    PlannerNodeTable nodes, LocalPlannerInput own, FetchAnnouncementBudget budget,
+    PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
     ScarceSpaceAllocator? allocation)
 {
@@ -40,7 +40,7 @@ internal sealed class SliceFetchScheduler(
     private readonly TimingProfile _timings = nodes.Timings;
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
-    private readonly UnfinishedCopyReservations _started = new();
+    private readonly StartedModelSpaceReserve _started = new();
     private bool _spaceIsScarce;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
@@ -121,20 +121,20 @@ internal sealed class SliceFetchScheduler(
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
-        var waits = _timings.GetAcquireDelays(deficit.Urgency);
+        var waits = _timings.GetFetchDelays(deficit.Urgency);
         if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
         var slot = Math.Max(0, candidates.Rank - turns + 1);
         var turn = slot + GetStepsToYield(candidates, waits);
-        var patience = deficit.Workers.GetPatience(deficit.Tally);
+        var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
-            .WithWorkers(patience > 0 ? deficit.Workers.Slices : null, now);
+            .WithWorkers(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
-        var leftUntil = seen.GetLeftToWorkersUntilMs(deficit.Urgency, waits, patience);
+        var leftUntil = seen.GetLeftToWorkersUntilMs(deficit.Urgency, waits, timeoutFactor);
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs)) + turn * waits.StepMs
             + deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.

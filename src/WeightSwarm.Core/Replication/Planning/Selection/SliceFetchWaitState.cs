@@ -52,11 +52,11 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// <summary>
     /// Returns when this node stops waiting for the <see cref="HigherRankedFetchers"/>: after <c>ClaimTtlMs</c> in
     /// which they complete no slice, or after the slice has lacked replicas for <c>MaxFetchMs</c>. Both timeouts are
-    /// multiplied by <paramref name="patience"/>.
+    /// multiplied by <paramref name="timeoutFactor"/>.
     /// </summary>
-    public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int patience) =>
+    public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int timeoutFactor) =>
         Delivered is not { } delivered ? long.MinValue : Math.Min(
-            delivered.AtMs + patience * waits.ClaimTtlMs, GetSinceMs(urgency) + patience * waits.MaxFetchMs);
+            delivered.AtMs + timeoutFactor * waits.ClaimTtlMs, GetSinceMs(urgency) + timeoutFactor * waits.MaxFetchMs);
 
     /// <summary>
     /// Records the slice's current urgency and this node's place in the queue. <paramref name="copies"/> is the slice's

@@ -97,7 +97,7 @@ public sealed class UnplaceableSliceFinder
     /// Whether a fetch has recently received data. If so, the fetching node can reach a source, perhaps over a LAN that
     /// this node does not know about.
     /// </summary>
-    private bool IsProgressing(SliceFetchAnnouncement claim) => claim.ProgressAtMs > claim.StartedMs
+    private bool IsProgressing(FetchClaim claim) => claim.ProgressAtMs > claim.StartedMs
         && _nodes.Now.MonotonicMs - claim.ProgressAtMs < _nodes.Timings.ProbeMs * _nodes.Timings.ProbeMisses;
 
     /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>

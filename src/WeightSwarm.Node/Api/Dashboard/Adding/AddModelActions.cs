@@ -27,12 +27,12 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         if (form["terms"] != AddModelPreviewPage.GetTerms(preview))
             return DashboardActionResult.Show(AddModelPreviewPage.Render(preview, form) with
             {
-                Problem = new ControlException(
+                Problem = new CommandException(
                     CommandExitCode.Failure, "changed",
                     "the model or the network has changed since you looked it up, so nothing was added: check again"),
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var events = new FirstAddEventAwaiter();
+        var events = new FirstEventListener();
         var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
@@ -51,7 +51,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
             await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
             return DashboardActionResult.Redirect(AddModelPage.Path);
         }
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
     }
 
@@ -66,19 +66,19 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Incomplete, "timeout",
                 $"{Hub.Host} is not responding, or its rate limit is reached: try again in a few minutes");
         }
-        catch (ControlException e) when (e.Code == "gated")
+        catch (CommandException e) when (e.Code == "gated")
         {
             // The message ends with "and add it again".
-            throw new ControlException(
+            throw new CommandException(
                 e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
         }
     }
 
-    private sealed class FirstAddEventAwaiter : IServerStreamWriter<AddEvent>
+    private sealed class FirstEventListener : IServerStreamWriter<AddEvent>
     {
         private readonly TaskCompletionSource<AddEvent> _first =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -31,14 +31,14 @@ internal static class AddModelForm
     /// Converts the submitted form to a request to add a model from the Hugging Face server or mirror <c>hub</c>.
     /// Rejects other servers and local paths.
     /// </summary>
-    /// <exception cref="ControlException">The text is neither a model's name nor its page on Hugging Face.</exception>
+    /// <exception cref="CommandException">The text is neither a model's name nor its page on Hugging Face.</exception>
     public static AddRequest ToRequest(FormValues form, Uri hub)
     {
         var model = form["model"];
         if (model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
                 .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase))
             || !HuggingFaceReferenceDetector.IsModelReference(model))
-            throw ControlException.Usage(
+            throw CommandException.Usage(
                 "bad-name",
                 $"'{UrlPasswordRedactor.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste " +
                 "the address of its page. Folders, torrents and other servers can be added only with " +

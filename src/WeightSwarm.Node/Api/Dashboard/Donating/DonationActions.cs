@@ -16,7 +16,7 @@ internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFo
     public Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
         ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
             ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), bytes, cancellation)
-            : throw ControlException.Usage(
+            : throw CommandException.Usage(
                 "bad-size", $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
 
     public Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation) =>
@@ -29,7 +29,7 @@ internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFo
             || donations.ListDonations().Any(donation => donation.Path == path)
             || (await folders.ListAsync()).Any(folder => folder.Path == path);
         if (!isPermitted)
-            throw new ControlException(
+            throw new CommandException(
                 CommandExitCode.Refused, "not-permitted",
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");

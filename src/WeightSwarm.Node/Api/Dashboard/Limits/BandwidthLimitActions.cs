@@ -34,7 +34,7 @@ internal sealed class BandwidthLimitActions(BandwidthLimitHandler limits)
         if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
         if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
         if (!request.HasUp && !request.HasDown)
-            throw ControlException.Usage("no-rate", "a schedule rule needs an upload rate, a download rate or both");
+            throw CommandException.Usage("no-rate", "a schedule rule needs an upload rate, a download rate or both");
         await limits.SetLimitsAsync(request, cancellation);
         return _done;
     }
@@ -51,6 +51,6 @@ internal sealed class BandwidthLimitActions(BandwidthLimitHandler limits)
     private static ulong Parse(SettingValueType type, string text) =>
         text.Length == 0 || text.Equals(LimitsPage.Unlimited, StringComparison.OrdinalIgnoreCase) ? 0
         : Convert.ToUInt64(
-            type.Read(text) ?? throw ControlException.Usage("bad-limit", type.FormatError(text)),
+            type.Read(text) ?? throw CommandException.Usage("bad-limit", type.FormatError(text)),
             CultureInfo.InvariantCulture);
 }

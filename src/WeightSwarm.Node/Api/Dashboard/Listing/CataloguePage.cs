@@ -48,7 +48,7 @@ internal sealed class CataloguePage(
     private static Html RenderResults(
         List<ModelRow> found, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now)
     {
-        var shown = found.FindAll(query.Shows);
+        var shown = found.FindAll(query.MatchesFilter);
         var pages = Math.Max(1, (shown.Count + CatalogueQuery.PageSize - 1) / CatalogueQuery.PageSize);
         query = query with { Page = Math.Min(query.Page, pages) };
         var first = (query.Page - 1) * CatalogueQuery.PageSize;
@@ -61,7 +61,7 @@ internal sealed class CataloguePage(
             <button>Search</button></form>
             <div class="views">
             <nav class="chips" aria-label="Show">{Html.Each(CatalogueQuery.Filters, filter => RenderChip(
-                $"{filter.Label} ({found.Count((query with { Show = filter.Key }).Shows)})",
+                $"{filter.Label} ({found.Count((query with { Show = filter.Key }).MatchesFilter)})",
                 query with { Show = filter.Key, Page = 1 }, filter.Key == query.Show))}</nav>
             <nav class="chips" aria-label="Sort by"><span class="small">Sort by</span>{Html.Each(
                 CatalogueQuery.Orders, order => RenderChip(

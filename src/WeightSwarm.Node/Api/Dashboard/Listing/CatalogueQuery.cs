@@ -45,7 +45,7 @@ internal sealed record CatalogueQuery(string Text = "", string Show = "all", str
             || row.Model.Licence.Contains(word, StringComparison.OrdinalIgnoreCase)));
     }
 
-    public bool Shows(ModelRow row) => Show switch
+    public bool MatchesFilter(ModelRow row) => Show switch
     {
         "here" => row.Read is not null || row.Model.BytesHeld > 0,
         "risk" => row.Risk is not ("" or "safe"),

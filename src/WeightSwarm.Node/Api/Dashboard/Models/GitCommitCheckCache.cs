@@ -33,7 +33,7 @@ internal sealed class GitCommitCheckCache(ModelCommandHandler models, Clock cloc
             var request = new ShowRequest { Model = model, WithProof = true };
             return (await models.ShowAsync(request, CancellationToken.None)).Proof;
         }
-        catch (ControlException e)
+        catch (CommandException e)
         {
             return new ProofInfo { Problem = e.Message };
         }

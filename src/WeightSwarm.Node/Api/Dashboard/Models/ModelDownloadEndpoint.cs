@@ -37,7 +37,7 @@ internal sealed class ModelDownloadEndpoint(
         try
         {
             if (!isOwner)
-                throw new ControlException(
+                throw new CommandException(
                     CommandExitCode.Refused, "not-let-in", "you must sign in to download: run `weightswarm open`");
             DashboardPageSender.SetSecurityHeaders(context.Response);
             context.Response.Headers.CacheControl = "no-store";
@@ -56,8 +56,8 @@ internal sealed class ModelDownloadEndpoint(
         }
     }
 
-    private static ControlException? ToExpectedError(Exception e) => e is ModelEndpointException
-        ? new ControlException(CommandExitCode.Incomplete, "unavailable", e.Message)
+    private static CommandException? ToExpectedError(Exception e) => e is ModelEndpointException
+        ? new CommandException(CommandExitCode.Incomplete, "unavailable", e.Message)
         : ControlErrorInterceptor.ToExpectedError(e);
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
@@ -65,14 +65,14 @@ internal sealed class ModelDownloadEndpoint(
         var entry = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), model).Entry;
         var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
-        return content is null ? throw new ControlException(CommandExitCode.Incomplete, "no-metainfo", problem)
+        return content is null ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
     }
 
     private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)
     {
         var path = context.Request.Query["path"].ToString();
-        var file = all.Find(file => file.File.Path == path) ?? throw new ControlException(
+        var file = all.Find(file => file.File.Path == path) ?? throw new CommandException(
             CommandExitCode.NotFound, "no-such-file", $"this model has no file '{path}': its page lists the files");
         SetFileName(context.Response, path.Split('/')[^1]);
         return files.SendAsync(context, file);

@@ -43,7 +43,7 @@ internal static class ModelHoldersSection
         <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
         {
             var id = node.ToString();
-            var row = SliceStateRow.FromWhyReply(why, id, id == self);
+            var row = ModelSliceStateBar.FromWhyReply(why, id, id == self);
             var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
             return Html.Of($"""
                 <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.ShortId)}</span>
@@ -56,7 +56,7 @@ internal static class ModelHoldersSection
     /// <summary>
     /// Describes a holder's number of slices, its time offline and why its copy does not count, if so.
     /// </summary>
-    private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
+    private static string DescribeHolder(ModelSliceStateBar row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"
             : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
@@ -76,7 +76,7 @@ internal static class ModelHoldersSection
     {
         if (why.Slices.Count < 2) return Html.None;
         var target = why.Model.TargetCopies;
-        var row = new SliceStateRow([.. why.Slices.Select(slice => GetCssClass(slice.Durable, target))]);
+        var row = new ModelSliceStateBar([.. why.Slices.Select(slice => GetCssClass(slice.Durable, target))]);
         var (min, max) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
         var label = min == max ? $"{FormatCopies(min)} of each part" : $"{min} to {FormatCopies(max)} of each part";
         return Html.Of($"""
@@ -90,7 +90,7 @@ internal static class ModelHoldersSection
 
     private static string FormatCopies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
 
-    private static Html RenderStrip(SliceStateRow row, string label)
+    private static Html RenderStrip(ModelSliceStateBar row, string label)
     {
         var each = 100.0 / row.Kinds.Length;
         return Html.Of($"""
@@ -103,7 +103,7 @@ internal static class ModelHoldersSection
     }
 
     private static Html RenderLegend() => Html.Of($"""
-        <ul class="legend" aria-hidden="true">{Html.Each(SliceStateRow.AllKinds, kind => Html.Of($"""
+        <ul class="legend" aria-hidden="true">{Html.Each(ModelSliceStateBar.AllKinds, kind => Html.Of($"""
             <li><svg class="strip" width="16" height="16"><rect class="{kind.Kind}" width="16" height="16"/></svg>
             {kind.Words}</li>
             """))}</ul>

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
+    ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
     StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {

@@ -22,7 +22,7 @@ internal static class ModelStatusHeadline
                 {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(health, show.Read))}
                 """))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
-                health is { Counted: > 0 } ? $"; {CompleteCopyCountFormatter.Describe(health)}" : "")}.</p>
+                health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
             </section>
             """);
     }

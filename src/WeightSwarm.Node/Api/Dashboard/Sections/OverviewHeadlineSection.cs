@@ -38,7 +38,7 @@ internal static class OverviewHeadlineSection
                 <ul class="troubles">{Html.Each(notes, note => Render([note], controls, now))}</ul></details>
                 """))}
             </div>
-            {(node.Network is null ? Html.None : HeldModelsDiagram.Render([.. held.Select(row => row.Risk)]))}
+            {(node.Network is null ? Html.None : StoredModelsDiagram.Render([.. held.Select(row => row.Risk)]))}
             </section>
             """);
     }

@@ -18,13 +18,13 @@ internal static class ModelInspector
         foreach (var file in scan.Files.Where(
             file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Config))
             findings[file.Path] = Inspect(file.Path, [file], new QuantisationConfig(), cancellation);
-        foreach (var split in SplitFileParts.FromParts(files.Keys))
+        foreach (var split in SplitFileSet.FromPaths(files.Keys))
             foreach (var finding in InspectSplitFile(split, files, cancellation))
                 findings[finding.Path] = finding;
         foreach (var file in scan.Files)
             if (!findings.ContainsKey(file.Path))
                 findings[file.Path] = Inspect(file.Path, [file], GetQuantisation(file.Path, findings), cancellation);
-        return ModelInspectionResult.FromFindings(
+        return ModelInspectionResult.Combine(
             [.. scan.Files.Select(file => findings[file.Path])], ListSiblingNames(scan));
     }
 
@@ -57,7 +57,7 @@ internal static class ModelInspector
     /// missing, the content is not inspected.
     /// </summary>
     private static IEnumerable<FileInspectionResult> InspectSplitFile(
-        SplitFileParts split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
+        SplitFileSet split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
     {
         var parts = split.Parts.Select(path => files[path]).ToList();
         var combined = split.Missing.IsEmpty

@@ -22,7 +22,7 @@ internal static class WeightFileValidator
         if (inspection.Errors.IsEmpty || force) return;
         var listed = string.Join("; ", inspection.Errors.Take(MaxListed));
         var more = inspection.Errors.Length > MaxListed ? $"; and {inspection.Errors.Length - MaxListed} more" : "";
-        throw new ControlException(
+        throw new CommandException(
             CommandExitCode.VerificationFailed, "broken-weights",
             $"{listed}{more}; download it again, or preserve it as is with --force");
     }

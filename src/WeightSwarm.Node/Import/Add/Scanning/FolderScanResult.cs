@@ -22,7 +22,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     public long Bytes => Stamp.Bytes;
 
     /// <summary>The fingerprint by which changes are detected while the file is seeded in place.</summary>
-    internal UserFileFingerprint InPlace => UserFileFingerprint.FromStamp(Path, Stamp);
+    internal UserFileFingerprint Fingerprint => UserFileFingerprint.FromStamp(Path, Stamp);
 }
 
 /// <summary>

@@ -116,7 +116,7 @@ internal sealed class ModelFolderScanner
             return FailAsUnsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
         if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
         {
-            _leftOut.Add(new SkippedPath(path, FileSkipReason.Litter, "a symbolic link to an included folder"));
+            _leftOut.Add(new SkippedPath(path, FileSkipReason.Junk, "a symbolic link to an included folder"));
             return null;
         }
         _treeRoots.Add(target);

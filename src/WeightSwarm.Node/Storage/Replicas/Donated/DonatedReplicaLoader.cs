@@ -34,7 +34,7 @@ internal sealed partial class DonatedReplicaLoader(
         var model = content.Entry.ModelId;
         if (table.Models.ContainsKey(model)) return;
         var recorded = store.Models.ListFolders(model)
-            .Where(local => !local.InPlace && !store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)).ToList();
+            .Where(local => !local.InPlace && !store.Models.Flags.Has(local.Key, ModelFolderFlag.Delete)).ToList();
         if (!ForgetUnavailable(model) && recorded.Count == 0) return;
         List<LoadedReplicaFolder> opened = [];
         foreach (var local in recorded)
@@ -46,7 +46,7 @@ internal sealed partial class DonatedReplicaLoader(
         var held = replica?.Held ?? SliceSet.Empty;
         var away = recorded.Where(local => !opened.Exists(each => each.Folder.Key == local.Key))
             .SelectMany(local => local.Verified.Slices).Except(held.Slices);
-        await holdings.PublishAwayAsync(content.Entry, SliceSet.Create(away), held, inPlace: false, stopping);
+        await holdings.PublishUnavailableAsync(content.Entry, SliceSet.Create(away), held, inPlace: false, stopping);
     }
 
     /// <summary>Unloads a model and loads it again from the donated folders that are available now.</summary>
@@ -75,7 +75,7 @@ internal sealed partial class DonatedReplicaLoader(
             await TryLoadAsync(model, old?.Content, stopping);
             var held = table.Models.GetValueOrDefault(model)?.Held ?? SliceSet.Empty;
             holdings.PublishLost(
-                model, old?.Held.Slices.Except(held.Slices).Except(holdings.GetAway(model).Slices) ?? []);
+                model, old?.Held.Slices.Except(held.Slices).Except(holdings.GetUnavailable(model).Slices) ?? []);
             // The planner has just undone any deletion that it decided on before the reload.
             await queue.DiscardRequestsAsync(inbox, model, stopping);
             store.Entries.Remove(model);

@@ -60,7 +60,7 @@ internal sealed partial class EmptyReplicaCreator(
     {
         // The user may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
-        if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
+        if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).CanSeed(content.Entry)) return null;
         if (await placer.ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation
             || await placer.CreateFolderAsync(content, donation, stopping) is null) return null;
         await loader.TryLoadAsync(content.Entry.ModelId, content, stopping);
@@ -73,7 +73,7 @@ internal sealed partial class EmptyReplicaCreator(
         {
             var (entry, holders) = await inbox.QueryAsync(core => (
                 core?.View?.Find(model)?.Entry,
-                ModelSourcePeerFinder.GetHolders(core, model)), stopping);
+                ModelSourceFinder.GetHolders(core, model)), stopping);
             var (content, problem) = entry is null
                 ? (null, "the model is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);

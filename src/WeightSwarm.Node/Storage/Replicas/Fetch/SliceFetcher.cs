@@ -10,7 +10,7 @@ internal sealed class SliceFetcher(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents,
     SliceTrashBin trash, SlicePlacer placer, EmptyReplicaCreator opener, LeftoverPieceScanner leftovers,
-    SliceFlusher flusher, IdenticalFileFinder identical, HardLinkDamagePropagator shared)
+    SliceFlusher flusher, IdenticalFileFinder identical, SharedFileCorruptionHandler shared)
 {
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {

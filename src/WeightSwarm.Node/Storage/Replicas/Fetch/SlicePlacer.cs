@@ -76,7 +76,7 @@ internal sealed class SlicePlacer(
         try
         {
             // Files that the database does not list may be complete slices.
-            if (Directory.Exists(key.Folder)) store.Models.Marks.Set(key, ModelFolderFlag.Scan);
+            if (Directory.Exists(key.Folder)) store.Models.Flags.Set(key, ModelFolderFlag.Scan);
             Directory.CreateDirectory(key.Folder);
             FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
             locals.SaveEntry(content.Entry);

@@ -50,8 +50,8 @@ internal sealed class WebSeedFallbackManager(
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new WebSeedAttacher(origins, shim, host.Engine);
         var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
-            ModelSourcePeerFinder.GetScarceSlices(core, replica.Entry.ModelId),
-            ModelSourcePeerFinder.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
+            ModelSourceFinder.GetScarceSlices(core, replica.Entry.ModelId),
+            ModelSourceFinder.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
         var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;

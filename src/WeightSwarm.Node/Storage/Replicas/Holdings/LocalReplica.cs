@@ -60,7 +60,7 @@ internal sealed class LocalReplica(
     public bool IsShared { get; set; }
 
     /// <summary>Slices whose space must be freed, but which no peer will copy as the model is not catalogued.</summary>
-    public BlockedSliceDeletion? BlockedRelease { get; set; }
+    public BlockedSliceDeletion? BlockedDeletion { get; set; }
 
     /// <summary>The torrent's key in the engine; empty unless <see cref="IsShared"/>.</summary>
     public string Key { get; set; } = "";
@@ -260,7 +260,7 @@ internal sealed class LocalReplica(
     }
 
     /// <summary>Turns all repairs into ordinary fetches, which the planner may cancel.</summary>
-    public void StopRepairs() => Repairing = SliceSet.Empty;
+    public void ConvertRepairsToFetches() => Repairing = SliceSet.Empty;
 
     /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
     public StoredModelSnapshot GetSnapshot(ReplicaFolder folder) => new(

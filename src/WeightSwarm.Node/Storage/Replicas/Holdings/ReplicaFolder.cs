@@ -52,7 +52,7 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// <summary>
     /// Incomplete slices that are assigned to another folder, and whose pieces here have been copied there.
     /// </summary>
-    public HashSet<int> Joined { get; } = [];
+    public HashSet<int> CopiedPartials { get; } = [];
 
     /// <summary>Deleted slices whose bytes could not be freed. A folder scan must not restore them.</summary>
     public HashSet<int> Unfreed { get; } = [];

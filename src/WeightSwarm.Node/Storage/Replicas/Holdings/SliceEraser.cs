@@ -55,7 +55,7 @@ internal static class SliceEraser
         foreach (var path in files.All.Select(file => Path.Combine(root, file.Path)))
             if (Directory.Exists(Path.GetDirectoryName(path)))
                 File.Delete(path);
-        File.Delete(Path.Combine(saveFolder, ModelDiskLayout.CutFileName));
+        File.Delete(Path.Combine(saveFolder, ModelDiskLayout.SliceSizeFileName));
         var recovery = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(GetScratchPath(saveFolder));
@@ -70,7 +70,7 @@ internal static class SliceEraser
         return !Directory.Exists(saveFolder);
     }
 
-    private static long PunchSlice(Metainfo metainfo, Entry entry, ModelDiskFile file, int slice, string path)
+    private static long PunchSlice(Metainfo metainfo, Entry entry, StoredModelFile file, int slice, string path)
     {
         var (first, count) = entry.GetPieceRange(slice);
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;

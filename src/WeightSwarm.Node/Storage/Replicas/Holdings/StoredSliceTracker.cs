@@ -35,11 +35,11 @@ internal sealed partial class StoredSliceTracker(
         {
             ClearSuspect(each.Key, slice);
             if (each.Partial.Contains(slice))
-                store.Models.Marks.SetPartial(each.Key, each.Partial = each.Partial.Without(slice));
+                store.Models.Flags.SetPartial(each.Key, each.Partial = each.Partial.Without(slice));
         }
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
-        if (GetAway(model).Contains(slice)) SetAway(model, GetAway(model).Without(slice));
+        if (GetUnavailable(model).Contains(slice)) SetAway(model, GetUnavailable(model).Without(slice));
         warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(folder.SaveFolder));
         if (folder.Donation is { } donation)
         {
@@ -178,23 +178,23 @@ internal sealed partial class StoredSliceTracker(
     /// Reports that exactly the slices in <paramref name="away"/> are temporarily unavailable, as on an unplugged disk.
     /// Any other slice that was unavailable before is reported as lost, unless it is in <paramref name="held"/>.
     /// </summary>
-    public async Task PublishAwayAsync(
+    public async Task PublishUnavailableAsync(
         Entry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)
     {
         var model = entry.ModelId;
-        if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).Shares(entry)) away = SliceSet.Empty;
-        PublishLost(model, GetAway(model).Slices.Except(away.Slices).Except(held.Slices));
+        if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).CanSeed(entry)) away = SliceSet.Empty;
+        PublishLost(model, GetUnavailable(model).Slices.Except(away.Slices).Except(held.Slices));
         if (!away.IsEmpty) inbox.Post(new CoreInput.HeldSlicesReported(model, away, inPlace));
         SetAway(model, away);
     }
 
-    public SliceSet GetAway(Hash256 model) => _away.GetValueOrDefault(model, SliceSet.Empty);
+    public SliceSet GetUnavailable(Hash256 model) => _away.GetValueOrDefault(model, SliceSet.Empty);
 
     /// <summary>Reports some of a model's temporarily unavailable slices as permanently lost.</summary>
-    public void GiveUpAway(Hash256 model, SliceSet slices)
+    public void MarkLost(Hash256 model, SliceSet slices)
     {
         PublishLost(model, slices.Slices);
-        SetAway(model, SliceSet.Create(GetAway(model).Slices.Except(slices.Slices)));
+        SetAway(model, SliceSet.Create(GetUnavailable(model).Slices.Except(slices.Slices)));
     }
 
     public void PublishProgress(LocalReplica replica)

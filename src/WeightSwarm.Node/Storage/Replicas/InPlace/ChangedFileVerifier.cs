@@ -93,7 +93,7 @@ internal sealed partial class ChangedFileVerifier(
             return null;
         }
         var model = new StoredModelSnapshot(
-            key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), key.Folder, SliceSet.Empty,
+            key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), key.Folder, SliceSet.Empty,
             SliceSet.Empty, SliceSet.Empty);
         var (reader, files) = (readers(), model.Files.All.ToDictionary(file => file.Path));
         return stamps.FindAll(stamp => files.TryGetValue(stamp.Path, out var file)

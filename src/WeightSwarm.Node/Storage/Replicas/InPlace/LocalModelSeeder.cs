@@ -29,9 +29,9 @@ internal sealed class LocalModelSeeder(
         SeededUserFolder.Link(content.Metainfo, key.Folder, saveFolder);
         var folder = new ReplicaFolder(
             key, donation: null, isComplete ? saveFolder : SeededUserFolder.GetUnchangedFolder(state, key.Model),
-            ModelDiskLayout.CreateUncut(content.Metainfo))
+            ModelDiskLayout.CreateWhole(content.Metainfo))
         {
-            Scan = { IsFlagged = store.Models.Marks.Has(key, ModelFolderFlag.Scan) },
+            Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderFlag.Scan) },
         };
         var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
         var states = new SliceStateMachine(entry.Model, entry.Slices, local.Verified, trash: SliceSet.Empty, suspect);
@@ -86,9 +86,9 @@ internal sealed class LocalModelSeeder(
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
     {
-        var (marks, areCut) = (store.Models.Marks, ledger.UsesSliceFiles(status.Donation.Id));
+        var (marks, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
         var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderFlag.Cut) : null;
-        if (cut is not null && status.IsWritable) ModelDiskLayout.PinCut(key.Folder, cut.Value);
+        if (cut is not null && status.IsWritable) ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
         var original =
             content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
         return new ReplicaFolder(

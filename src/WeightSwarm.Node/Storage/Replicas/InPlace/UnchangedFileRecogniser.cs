@@ -45,13 +45,13 @@ internal sealed partial class UnchangedFileRecogniser(
     private HashSet<string> FindChanged(ValidatedModelMetadata content, LocalModelFolder local, HashSet<string> paths)
     {
         var model = new StoredModelSnapshot(
-            local.Key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), local.Key.Folder,
+            local.Key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), local.Key.Folder,
             local.Verified, SliceSet.Empty, SliceSet.Empty);
         var reader = readers();
         return model.Files.All.Where(file => file.Pieces > 0 && paths.Contains(file.Path) && !IsSampleIntact(file))
             .Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
 
-        bool IsSampleIntact(ModelDiskFile file)
+        bool IsSampleIntact(StoredModelFile file)
         {
             var piece = file.FirstPiece + Random.Shared.Next(file.Pieces);
             var reading = new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, clock.Now.UnixMs);

@@ -54,7 +54,7 @@ internal sealed partial class UserFileSeeder(
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
             stopping);
-        await holdings.PublishAwayAsync(entry, SliceSet.Empty, adopt.Slices, inPlace: true, stopping);
+        await holdings.PublishUnavailableAsync(entry, SliceSet.Empty, adopt.Slices, inPlace: true, stopping);
         queue.SignalInPlace();
     }
 
@@ -91,7 +91,7 @@ internal sealed partial class UserFileSeeder(
         // The network still has the holding that the last run advertised.
         holdings.PublishLost(
             local.Key.Model,
-            local.Verified.Slices.Except(served.Slices).Except(holdings.GetAway(local.Key.Model).Slices));
+            local.Verified.Slices.Except(served.Slices).Except(holdings.GetUnavailable(local.Key.Model).Slices));
     }
 
     /// <summary>
@@ -200,7 +200,7 @@ internal sealed partial class UserFileSeeder(
         var away = isDonated ? SliceSet.Empty
             : SliceSet.Create(GetUnchangedSlices(content, local.Verified, certain).Slices.Except(served.Slices));
         if (!isDonated || !served.IsEmpty)
-            await holdings.PublishAwayAsync(content.Entry, away, served, inPlace: true, stopping);
+            await holdings.PublishUnavailableAsync(content.Entry, away, served, inPlace: true, stopping);
         return away;
     }
 
@@ -245,7 +245,7 @@ internal sealed partial class UserFileSeeder(
     /// <summary>Whether a model has no slices to serve, re-verify or scan for.</summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
-        && !store.Models.Marks.Has(key, ModelFolderFlag.Scan);
+        && !store.Models.Flags.Has(key, ModelFolderFlag.Scan);
 
     private static SliceSet GetUnchangedSlices(
         ValidatedModelMetadata content, SliceSet verified, ImmutableArray<FileChange> changes) =>

@@ -29,7 +29,7 @@ internal sealed class FolderScan
         Stored = replica.Stored;
         var deleted = store.Trash.ListSlices(folder.Key).Concat(folder.Unfreed).Concat(folder.LeftByOthers);
         Candidates = SliceSet.Create(all.Slices.Except(replica.GetSlicesIn(folder, Stored).Slices).Except(deleted));
-        _includeLinked = folder.Scan.IsFlagged || store.Rescue is not null ? all
+        _includeLinked = folder.Scan.IsFlagged || store.LastRecovery is not null ? all
             : SliceSet.Create(store.Scrubs.ListSuspect(folder.Key));
     }
 

@@ -75,7 +75,7 @@ internal static class ModelFolderInspector
         return total;
     }
 
-    private static SliceFileRange GetRange(StoredModelSnapshot model, ModelDiskFile file, int slice)
+    private static SliceFileRange GetRange(StoredModelSnapshot model, StoredModelFile file, int slice)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         var pieceLength = model.Content.Metainfo.PieceLength;

@@ -101,7 +101,7 @@ internal sealed partial class SliceMover(
         where replica.Folders.Length > 1
         from source in replica.Folders
         where clock.Now.MonotonicMs >= source.RetryAtMs
-        from slice in source.Partial.Slices.Except(source.Joined)
+        from slice in source.Partial.Slices.Except(source.CopiedPartials)
         let target = replica.GetFolder(slice)
         where replica[slice] == SliceState.Missing && target != source && target.IsWritable
         select new SliceMove(replica, source, target.Donation!.Value, [slice]);
@@ -132,7 +132,7 @@ internal sealed partial class SliceMover(
             // A rollback of the target to an earlier snapshot is then noticed before the source is deleted.
             generations.MarkChanged(move.Target);
             replica.SetMoving(SliceSet.Create(slices), target);
-            move.Source.Joined.UnionWith(slices.Where(move.Source.Partial.Contains));
+            move.Source.CopiedPartials.UnionWith(slices.Where(move.Source.Partial.Contains));
             return new MoveBatch(replica, move.Source, target, replica.Moving, space);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)

@@ -45,7 +45,7 @@ internal sealed partial class DiskErrorHandler(
                 holdings.MarkSuspect(replica, slice, error.Message);
         if (isTemporary) warnings.SetTooManyOpenFiles($"{error.File}: {error.Message}");
         else await WarnAndBackOffAsync(replica, error, slices, isWrite, stopping);
-        replica.StopRepairs();
+        replica.ConvertRepairsToFetches();
         await fetcher.CancelAllAsync(replica, stopping);
         // On a full volume the engine goes on serving, and the next fetch restarts it.
         replica.RestartAtMs = error.NoSpace ? long.MaxValue

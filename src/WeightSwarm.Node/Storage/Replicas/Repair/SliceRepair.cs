@@ -21,9 +21,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
-    DiskHealthMonitor disks, AdjacentDamageFinder adjacent,
+    DiskHealthMonitor disks, NeighbourSliceChecker adjacent,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
-    SliceFlusher flusher, UserFileSeeder inPlace, HardLinkDamagePropagator shared, DonatedVolumeMonitor volumes,
+    SliceFlusher flusher, UserFileSeeder inPlace, SharedFileCorruptionHandler shared, DonatedVolumeMonitor volumes,
     DonatedReplicaLoader loader, ILogger<SliceRepair> log)
 {
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed partial class SliceRepair(
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
         var timings = await inbox.GetTimingsAsync(stopping);
-        if (!HardLinkDamagePropagator.IsKnown(replica, finding))
+        if (!SharedFileCorruptionHandler.IsKnown(replica, finding))
             disks.RecordFinding(replica.GetSnapshot(folder), finding, timings);
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
@@ -175,7 +175,7 @@ internal sealed partial class SliceRepair(
         if (replica.InPlace) return;
         var unobtainable = await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
         if (!replica.IsShared || unobtainable.Contains(finding.Slice))
-            store.Models.Marks.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
+            store.Models.Flags.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
     }
 
     private void ReportDamage(

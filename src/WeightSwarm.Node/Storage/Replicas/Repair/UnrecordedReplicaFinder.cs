@@ -104,7 +104,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
         var (listing, holders) = await inbox.QueryAsync(
-            core => (ModelCatalogueStatus.Find(core, model), ModelSourcePeerFinder.GetHolders(core, model)),
+            core => (ModelCatalogueStatus.Find(core, model), ModelSourceFinder.GetHolders(core, model)),
             cancellation);
         return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
     }

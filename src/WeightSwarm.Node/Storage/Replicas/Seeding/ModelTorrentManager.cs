@@ -40,7 +40,7 @@ internal sealed partial class ModelTorrentManager(
         if (replica.Addition == 0)
         {
             var listing = await listings.FindAsync(replica.Entry.ModelId, stopping);
-            (replica.Listing, replica.IsShared) = (listing.State, listing.Shares(replica.Entry));
+            (replica.Listing, replica.IsShared) = (listing.State, listing.CanSeed(replica.Entry));
             replica.IsPrivate = listing.IsPrivate;
         }
         (replica.Addition, replica.NeedsReload) = (++_additions, false);

@@ -43,7 +43,7 @@ internal static class ReplicaTorrentDescriber
     }
 
     /// <summary>Returns the length that a file must have in a folder; null if it need not exist there.</summary>
-    private static long? GetNeededBytes(LocalReplica replica, ReplicaFolder folder, ModelDiskFile file)
+    private static long? GetNeededBytes(LocalReplica replica, ReplicaFolder folder, StoredModelFile file)
     {
         if (file.Pieces == 0) return 0;
         var entry = replica.Entry;

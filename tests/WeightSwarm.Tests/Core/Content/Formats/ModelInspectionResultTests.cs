@@ -9,17 +9,18 @@ public class ModelInspectionResultTests
     [Fact]
     public void ShardedModel_SumsItsShards()
     {
-        var facts = ModelInspectionResult.FromFindings(
+        var result = ModelInspectionResult.Combine(
         [
             CreateConfigFinding("config.json", "LlamaForCausalLM"),
             CreateTensorFinding("model-00001-of-00003.safetensors", 100),
             CreateTensorFinding("model-00003-of-00003.safetensors", 50),
         ]);
         Assert.Equal((150, "LlamaForCausalLM", 2, 3),
-            (facts.Facts.Parameters, facts.Facts.Architecture, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
-        Assert.Equal(["model-00002-of-00003.safetensors"], facts.MissingShards.AsEnumerable());
-        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
-        Assert.Equal([new TensorDtypeCount("BF16", 150, 300)], facts.Facts.Dtypes.AsEnumerable());
+            (result.WeightMetadata.Parameters, result.WeightMetadata.Architecture, result.WeightMetadata.ShardsPresent,
+                result.WeightMetadata.ShardsExpected));
+        Assert.Equal(["model-00002-of-00003.safetensors"], result.MissingShards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], result.WeightMetadata.Hazards.AsEnumerable());
+        Assert.Equal([new TensorDtypeCount("BF16", 150, 300)], result.WeightMetadata.Dtypes.AsEnumerable());
     }
 
     [Fact]
@@ -56,11 +57,12 @@ public class ModelInspectionResultTests
             Kind = ModelFileKind.ShardIndex,
             Shards = [new("a.safetensors", 1), new("b.safetensors", 2), new("gone.safetensors", 1)],
         };
-        var facts = ModelInspectionResult.FromFindings(
+        var result = ModelInspectionResult.Combine(
             [index, CreateTensorFinding("a.safetensors", 10), CreateTensorFinding("b.safetensors", 20)]);
-        Assert.Equal((30, 2, 3), (facts.Facts.Parameters, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
-        Assert.Equal(["gone.safetensors"], facts.MissingShards.AsEnumerable());
-        Assert.Equal(["'b.safetensors' has 1 tensor, but the index lists 2"], facts.Notes.AsEnumerable());
+        Assert.Equal((30, 2, 3), (result.WeightMetadata.Parameters, result.WeightMetadata.ShardsPresent,
+            result.WeightMetadata.ShardsExpected));
+        Assert.Equal(["gone.safetensors"], result.MissingShards.AsEnumerable());
+        Assert.Equal(["'b.safetensors' has 1 tensor, but the index lists 2"], result.Notes.AsEnumerable());
     }
 
     [Fact]
@@ -73,18 +75,18 @@ public class ModelInspectionResultTests
             Shards = [new("pytorch_model-00001-of-00002.bin", 1), new("pytorch_model-00002-of-00002.bin", 1)],
         };
         Assert.Empty(
-            ModelInspectionResult.FromFindings([index, CreateTensorFinding("model.safetensors", 10)]).MissingShards);
+            ModelInspectionResult.Combine([index, CreateTensorFinding("model.safetensors", 10)]).MissingShards);
         Assert.Empty(
-            ModelInspectionResult.FromFindings([index, CreateTensorFinding("original/consolidated.safetensors", 10)])
+            ModelInspectionResult.Combine([index, CreateTensorFinding("original/consolidated.safetensors", 10)])
                 .MissingShards);
-        Assert.Equal(2, ModelInspectionResult.FromFindings([index]).MissingShards.Length);
+        Assert.Equal(2, ModelInspectionResult.Combine([index]).MissingShards.Length);
         Assert.Equal(
-            2, ModelInspectionResult.FromFindings([index, CreateTensorFinding("training_args.bin", 0)])
+            2, ModelInspectionResult.Combine([index, CreateTensorFinding("training_args.bin", 0)])
                 .MissingShards.Length);
         Assert.Equal(
-            2, ModelInspectionResult.FromFindings([index, CreateTensorFinding("vae/model.safetensors", 10)])
+            2, ModelInspectionResult.Combine([index, CreateTensorFinding("vae/model.safetensors", 10)])
                 .MissingShards.Length);
-        Assert.Single(ModelInspectionResult.FromFindings(
+        Assert.Single(ModelInspectionResult.Combine(
             [index, CreateTensorFinding("pytorch_model-00001-of-00002.bin", 0),
                 CreateTensorFinding("model.safetensors", 10)]).MissingShards);
     }
@@ -94,11 +96,11 @@ public class ModelInspectionResultTests
     {
         var (first, second) = (CreateTensorFinding("a.gguf", 5) with { Splits = 2 },
             CreateTensorFinding("b.gguf", 5) with { Splits = 2 });
-        Assert.Equal(2, ModelInspectionResult.FromFindings([first]).Facts.ShardsExpected);
-        Assert.Equal(2, ModelInspectionResult.FromFindings([first, second]).Facts.ShardsExpected);
+        Assert.Equal(2, ModelInspectionResult.Combine([first]).WeightMetadata.ShardsExpected);
+        Assert.Equal(2, ModelInspectionResult.Combine([first, second]).WeightMetadata.ShardsExpected);
         Assert.Equal(
-            4, ModelInspectionResult.FromFindings([first, second, second with { Path = "c.gguf" }])
-                .Facts.ShardsExpected);
+            4, ModelInspectionResult.Combine([first, second, second with { Path = "c.gguf" }])
+                .WeightMetadata.ShardsExpected);
     }
 
     [Fact]
@@ -117,14 +119,14 @@ public class ModelInspectionResultTests
             Bytes = 100,
             Hazards = [new(ModelSafetyLabels.Unknown, "m.onnx_data", "is of no form that is known here")],
         };
-        Assert.Equal(["m.onnx_data"], ModelInspectionResult.FromFindings([model]).Facts.Missing.AsEnumerable());
+        Assert.Equal(["m.onnx_data"], ModelInspectionResult.Combine([model]).WeightMetadata.Missing.AsEnumerable());
         Assert.Equal(
-            "m.onnx_data", Assert.Single(ModelInspectionResult.FromFindings([model, data with { Bytes = 99 }]).Errors)
+            "m.onnx_data", Assert.Single(ModelInspectionResult.Combine([model, data with { Bytes = 99 }]).Errors)
                 .File);
-        var complete = ModelInspectionResult.FromFindings([model, data]);
+        var complete = ModelInspectionResult.Combine([model, data]);
         Assert.Empty(complete.Errors);
-        Assert.Equal((2, 2), (complete.Facts.ShardsPresent, complete.Facts.ShardsExpected));
-        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], complete.Facts.Hazards.AsEnumerable());
+        Assert.Equal((2, 2), (complete.WeightMetadata.ShardsPresent, complete.WeightMetadata.ShardsExpected));
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], complete.WeightMetadata.Hazards.AsEnumerable());
     }
 
     [Fact]
@@ -132,11 +134,11 @@ public class ModelInspectionResultTests
     {
         var dtypes = Enumerable.Range(0, 20).Select(i => new TensorDtypeCount($"T{i:00}", 100 - i, 1))
             .ToImmutableArray();
-        var facts = ModelInspectionResult.FromFindings(
-            [CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).Facts;
-        Assert.Equal(ModelWeightMetadata.MaxDtypes, facts.Dtypes.Length);
-        Assert.Equal((ModelWeightMetadata.OtherDtypes, 13), (facts.Dtypes[^1].Dtype, facts.Dtypes[^1].Bytes));
-        Assert.Equal(facts.Parameters, facts.Dtypes.Sum(d => d.Parameters));
+        var result = ModelInspectionResult.Combine(
+            [CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).WeightMetadata;
+        Assert.Equal(ModelWeightMetadata.MaxDtypes, result.Dtypes.Length);
+        Assert.Equal((ModelWeightMetadata.OtherDtypes, 13), (result.Dtypes[^1].Dtype, result.Dtypes[^1].Bytes));
+        Assert.Equal(result.Parameters, result.Dtypes.Sum(d => d.Parameters));
     }
 
     [Fact]
@@ -145,9 +147,9 @@ public class ModelInspectionResultTests
         var dtypes = Enumerable.Range(0, 20)
             .Select(i => new TensorDtypeCount($"T{i}", 1L << 60, 1L << 60)).ToImmutableArray();
         var file = CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(1, dtypes) };
-        var facts = ModelInspectionResult.FromFindings([file, file with { Path = "b/m.safetensors" }]).Facts;
-        Assert.Equal(1L << 60, facts.Parameters);
-        Assert.All(facts.Dtypes, d => Assert.InRange(d.Parameters, 0, 1L << 60));
+        var result = ModelInspectionResult.Combine([file, file with { Path = "b/m.safetensors" }]).WeightMetadata;
+        Assert.Equal(1L << 60, result.Parameters);
+        Assert.All(result.Dtypes, d => Assert.InRange(d.Parameters, 0, 1L << 60));
     }
 
     [Fact]
@@ -159,9 +161,9 @@ public class ModelInspectionResultTests
             Kind = ModelFileKind.Archive,
             Hazards = [new(ModelSafetyLabels.ContainsPickle, "pytorch_model.bin", "is a pickle")],
         };
-        var facts = ModelInspectionResult.FromFindings([pickle]).Facts;
-        Assert.Equal((1, 1, 0), (facts.ShardsPresent, facts.ShardsExpected, facts.Parameters));
-        Assert.Equal([ModelSafetyLabels.ContainsPickle], facts.Hazards.AsEnumerable());
+        var result = ModelInspectionResult.Combine([pickle]).WeightMetadata;
+        Assert.Equal((1, 1, 0), (result.ShardsPresent, result.ShardsExpected, result.Parameters));
+        Assert.Equal([ModelSafetyLabels.ContainsPickle], result.Hazards.AsEnumerable());
     }
 
     [Fact]
@@ -186,7 +188,7 @@ public class ModelInspectionResultTests
         ParserFeeder.Run(new ModelConfigParser("c"), Encoding.UTF8.GetBytes(text), 5);
 
     private static long CountParameters(params FileInspectionResult[] files) =>
-        ModelInspectionResult.FromFindings(files).Facts.Parameters;
+        ModelInspectionResult.Combine(files).WeightMetadata.Parameters;
 
     private static FileInspectionResult CreateConfigFinding(string path, string architecture) =>
         new() { Path = path, Kind = ModelFileKind.Config, Architecture = architecture };

@@ -44,8 +44,8 @@ public sealed class ModelFileFilterTests
     [InlineData("model.safetensors:Zone.Identifier")]
     public void LitterFile_IsSkippedAtAnyDepth(string name)
     {
-        Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason(name));
-        Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason($"a/{name}"));
+        Assert.Equal(FileSkipReason.Junk, ModelFileFilter.Default.GetSkipReason(name));
+        Assert.Equal(FileSkipReason.Junk, ModelFileFilter.Default.GetSkipReason($"a/{name}"));
     }
 
     [Theory]
@@ -66,7 +66,7 @@ public sealed class ModelFileFilterTests
         var filter = new ModelFileFilter([".env", "notes/.keep", ".vscode/"], ["*.bin", "old/"]);
         Assert.Null(filter.GetSkipReason("a/.env"));
         Assert.Null(filter.GetSkipReason("notes/.keep"));
-        Assert.Equal(FileSkipReason.Litter, filter.GetSkipReason("other/.keep"));
+        Assert.Equal(FileSkipReason.Junk, filter.GetSkipReason("other/.keep"));
         Assert.True(filter.IsIncluded(".vscode/settings.json"));
         Assert.Equal(FileSkipReason.Excluded, filter.GetSkipReason("x/y.bin"));
         Assert.Equal(FileSkipReason.Excluded, filter.GetSkipReason("old"));

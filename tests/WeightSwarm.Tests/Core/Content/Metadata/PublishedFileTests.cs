@@ -34,7 +34,7 @@ public sealed class PublishedFileTests
 
         Assert.True(reader.Read("config.json", """{"a":Infinity,"b":"acme/code--m.Model"}"""u8.ToArray()));
         Assert.False(reader.Read("config.json", """{"a":"""u8.ToArray()));
-        Assert.Equal("acme/code", Assert.Single(reader.Build(null).Needed).Model);
+        Assert.Equal("acme/code", Assert.Single(reader.Build(null).Required).Model);
     }
 
     [Theory]

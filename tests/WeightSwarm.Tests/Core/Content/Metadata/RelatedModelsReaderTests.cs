@@ -135,7 +135,7 @@ public class RelatedModelsReaderTests
             Assert.Equal("a.gguf", reader.GgufPath);
             reader.Read(ParserFeeder.Run(new GgufParser("a.gguf", file.Length), file, chunk));
             var found = reader.Build(null);
-            Assert.Equal((needed, madeFrom), (FormatNeeded(found), string.Join(", ", found.MadeFrom)));
+            Assert.Equal((needed, madeFrom), (FormatNeeded(found), string.Join(", ", found.DerivedFrom)));
         }
     }
 
@@ -147,9 +147,9 @@ public class RelatedModelsReaderTests
         foreach (var (path, text) in configs) reader.Read(path, Encoding.UTF8.GetBytes(text));
         var found = reader.Build(ModelCard.Read(Encoding.UTF8.GetBytes($"---\n{card}\n---\n")));
         Assert.Equal(needed, FormatNeeded(found));
-        Assert.Equal(madeFrom, string.Join(", ", found.MadeFrom.Select(model => $"made from {model}")));
+        Assert.Equal(madeFrom, string.Join(", ", found.DerivedFrom.Select(model => $"made from {model}")));
     }
 
     private static string FormatNeeded(RelatedModels found) =>
-        string.Join("; ", found.Needed.Select(needed => $"{needed.Model}: {string.Join(", ", needed.Parts)}"));
+        string.Join("; ", found.Required.Select(needed => $"{needed.Model}: {string.Join(", ", needed.Parts)}"));
 }

@@ -16,7 +16,7 @@ public sealed class CatalogueFuzzySearchTests
         NamedEntry.Create("mirror/alpaca", "r1", 3) with { Source = "https://huggingface.co/tatsu/alpaca-7b" },
         NamedEntry.Create("acme/merge", "r1", 4) with
         {
-            Facts = new ModelWeightMetadata { Related = RelatedModels.Create([], ["gone/base"]) },
+            WeightMetadata = new ModelWeightMetadata { Related = RelatedModels.Create([], ["gone/base"]) },
         },
     ];
 

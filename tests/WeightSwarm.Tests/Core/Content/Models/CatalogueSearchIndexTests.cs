@@ -54,7 +54,7 @@ public sealed class CatalogueSearchIndexTests
             InfoHashV1 = [.. id.ToArray()[4..24]],
             Source = $"https://huggingface.co/former/name{number}",
             Origin = $"https://hub.example/mirror/m{number}/resolve/main/",
-            Facts = new ModelWeightMetadata
+            WeightMetadata = new ModelWeightMetadata
             {
                 Related = new RelatedModels([new($"needed/n{number % 5}", ["tokenizer"])], [$"base/b{number % 4}"]),
             },

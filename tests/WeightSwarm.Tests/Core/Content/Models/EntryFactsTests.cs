@@ -32,16 +32,17 @@ public sealed class EntryFactsTests : IDisposable
     [Fact]
     public void Facts_RoundTripThroughRecord()
     {
-        var read = RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(_facts)))).Facts!;
+        var read = RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(_facts))))
+            .WeightMetadata!;
         Assert.Equal(_facts.Dtypes.AsEnumerable(), read.Dtypes);
         Assert.Equal(_facts.Hazards.AsEnumerable(), read.Hazards);
         Assert.Equal(_facts.Missing.AsEnumerable(), read.Missing);
         Assert.Equal(
             _facts with { Dtypes = [], Hazards = [], Missing = [], Related = RelatedModels.None },
             read with { Dtypes = [], Hazards = [], Missing = [], Related = RelatedModels.None });
-        Assert.Equal(_facts.Related.MadeFrom.AsEnumerable(), read.Related.MadeFrom);
-        Assert.Equal("org/base", Assert.Single(read.Related.Needed).Model);
-        Assert.Equal(["base-model", "tokenizer"], read.Related.Needed[0].Parts.AsEnumerable());
+        Assert.Equal(_facts.Related.DerivedFrom.AsEnumerable(), read.Related.DerivedFrom);
+        Assert.Equal("org/base", Assert.Single(read.Related.Required).Model);
+        Assert.Equal(["base-model", "tokenizer"], read.Related.Required[0].Parts.AsEnumerable());
     }
 
     [Fact]
@@ -54,7 +55,7 @@ public sealed class EntryFactsTests : IDisposable
         Assert.True(RecordBodyCodec.IsWellFormed(record));
         Assert.Equal(
             ["a", .. Enumerable.Repeat(new string('b', 200), 5)],
-            RecordBodyCodec.MapEntry(record).Facts!.Missing.AsEnumerable());
+            RecordBodyCodec.MapEntry(record).WeightMetadata!.Missing.AsEnumerable());
     }
 
     [Fact]
@@ -71,16 +72,16 @@ public sealed class EntryFactsTests : IDisposable
         body.Facts.MadeFrom.AddRange(Enumerable.Repeat("a/d", 90));
         var record = CreateRecord(body);
         Assert.True(RecordBodyCodec.IsWellFormed(record));
-        var related = RecordBodyCodec.MapEntry(record).Facts!.Related;
-        Assert.Equal("a/b", related.Needed[0].Model);
-        Assert.Equal(["vae"], related.Needed[0].Parts.AsEnumerable());
-        Assert.Equal(6, related.Needed.Length);
-        Assert.True(related.MadeFrom.Length <= RelatedModels.MaxModels);
+        var related = RecordBodyCodec.MapEntry(record).WeightMetadata!.Related;
+        Assert.Equal("a/b", related.Required[0].Model);
+        Assert.Equal(["vae"], related.Required[0].Parts.AsEnumerable());
+        Assert.Equal(6, related.Required.Length);
+        Assert.True(related.DerivedFrom.Length <= RelatedModels.MaxModels);
     }
 
     [Fact]
     public void Facts_OfAnOlderEntry_AreNull() =>
-        Assert.Null(RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(null)))).Facts);
+        Assert.Null(RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(null)))).WeightMetadata);
 
     [Fact]
     public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
@@ -145,6 +146,6 @@ public sealed class EntryFactsTests : IDisposable
         Files = 1,
         Licence = "MIT",
         SliceLeaves = [65_536],
-        Facts = facts,
+        WeightMetadata = facts,
     };
 }

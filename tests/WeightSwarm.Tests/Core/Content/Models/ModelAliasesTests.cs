@@ -90,7 +90,7 @@ public sealed class ModelAliasesTests
     {
         var signed = new AuthoredCatalogueEntry(default, _old, new CatalogueEntryDates(1, 1, ChangedMs: 200));
 
-        Assert.Same(ModelAliases.None, RemovedCuratorEntryPolicy.Decide(signed, true, sinceMs: 100)!.Aliases);
+        Assert.Same(ModelAliases.None, CuratorRevocationPolicy.Decide(signed, true, sinceMs: 100)!.Aliases);
     }
 
     [Fact]
@@ -104,9 +104,9 @@ public sealed class ModelAliasesTests
     [Fact]
     public void Selection_StandsInForAnotherCommit_UnlessThatWouldBringOtherFiles()
     {
-        var whole = _new with { Extent = GitCommitFileCoverage.Commit };
+        var whole = _new with { Completeness = CommitCompleteness.Commit };
         var part =
-            NamedEntry.Create("org/m", $"{whole.Revision}+a", 7) with { Extent = GitCommitFileCoverage.Selection };
+            NamedEntry.Create("org/m", $"{whole.Revision}+a", 7) with { Completeness = CommitCompleteness.Selection };
 
         Assert.True(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, _old]));
         Assert.True(ModelAliasRecorder.CanStandIn(whole, GetCommit(9), [part, whole]));

@@ -10,7 +10,7 @@ public sealed class ModelDeclineRuleSetTests
     {
         Model = "Acme/Parrot-7B",
         Licence = "CC-BY-NC-4.0",
-        Facts = new ModelWeightMetadata { Hazards = [ModelSafetyLabels.ContainsPickle] },
+        WeightMetadata = new ModelWeightMetadata { Hazards = [ModelSafetyLabels.ContainsPickle] },
     };
 
     private static bool IsDeclined(ModelDeclineRule rule, Entry? model = null) =>
@@ -38,7 +38,7 @@ public sealed class ModelDeclineRuleSetTests
     {
         Assert.True(IsDeclined(new ModelDeclineRule { Hazard = ModelSafetyLabels.ContainsPickle }));
         Assert.False(IsDeclined(new ModelDeclineRule { Hazard = ModelSafetyLabels.DangerousPickle }));
-        var uninspected = _model with { Facts = null };
+        var uninspected = _model with { WeightMetadata = null };
         Assert.False(IsDeclined(new ModelDeclineRule { Hazard = ModelSafetyLabels.ContainsPickle }, uninspected));
     }
 

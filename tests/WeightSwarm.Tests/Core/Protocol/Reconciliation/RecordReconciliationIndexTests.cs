@@ -34,7 +34,7 @@ public sealed class RecordReconciliationIndexTests
         items.Sort();
         foreach (RecordIndexItem item in items) Assert.True(index.Remove(item));
         Assert.Equal(0, index.Count);
-        Assert.Equal(0, index.Rank(ReconcileRangeBound.End));
+        Assert.Equal(0, index.Rank(KeyRangeBound.End));
         Assert.True(index.Add(items[7]));
         Assert.Equal(items[7], index.GetAt(0));
     }
@@ -47,12 +47,12 @@ public sealed class RecordReconciliationIndexTests
         items.Sort();
         for (int i = 0; i < items.Count; i++)
         {
-            Assert.Equal(i, index.Rank(ReconcileRangeBound.Before(items[i])));
+            Assert.Equal(i, index.Rank(KeyRangeBound.Before(items[i])));
             Assert.Equal(items[i], index.GetAt(i));
-            if (i > 0) Assert.Equal(i, index.Rank(ReconcileRangeBound.Between(items[i - 1], items[i])));
+            if (i > 0) Assert.Equal(i, index.Rank(KeyRangeBound.Between(items[i - 1], items[i])));
         }
-        Assert.Equal(0, index.Rank(ReconcileRangeBound.Start));
-        Assert.Equal(5_000, index.Rank(ReconcileRangeBound.End));
+        Assert.Equal(0, index.Rank(KeyRangeBound.Start));
+        Assert.Equal(5_000, index.Rank(KeyRangeBound.End));
     }
 
     [Fact]
@@ -142,10 +142,10 @@ public sealed class RecordReconciliationIndexTests
     {
         var left = new RecordIndexItem(5, new Hash256([1, 2, 3, 4, .. new byte[28]]));
         var right = new RecordIndexItem(5, new Hash256([1, 2, 9, 8, .. new byte[28]]));
-        Assert.Equal(new Hash256([1, 2, 9, .. new byte[29]]), ReconcileRangeBound.Between(left, right).Key.Id);
+        Assert.Equal(new Hash256([1, 2, 9, .. new byte[29]]), KeyRangeBound.Between(left, right).Key.Id);
         RecordIndexItem tomorrow = left with { Day = 6 };
-        Assert.Equal(new RecordIndexItem(6, default), ReconcileRangeBound.Between(right, tomorrow).Key);
-        Assert.Throws<ArgumentException>(() => ReconcileRangeBound.Between(right, left));
+        Assert.Equal(new RecordIndexItem(6, default), KeyRangeBound.Between(right, tomorrow).Key);
+        Assert.Throws<ArgumentException>(() => KeyRangeBound.Between(right, left));
     }
 
     [Fact]

@@ -134,7 +134,7 @@ public sealed class RecordSetReconcilerTests
         Assert.Equal(ReconcileLimits.MaxPushPerStep, step.ToPush.Count);
         V1.Range rest = Assert.Single(step.Reply!.Ranges, range => range.HasFingerprint);
         Assert.True(rest.UntilId.IsEmpty && rest.UntilDays == 0, "the remaining range must be unbounded");
-        Assert.Equal(9_000 - 4_096, index.Count - index.Rank(ReconcileRangeBound.Before(GetSkipEnd(step.Reply))));
+        Assert.Equal(9_000 - 4_096, index.Count - index.Rank(KeyRangeBound.Before(GetSkipEnd(step.Reply))));
     }
 
     [Theory]
@@ -152,7 +152,7 @@ public sealed class RecordSetReconcilerTests
         {
             int end = i * items.Count / ranges;
             request.Add(
-                i == ranges ? ReconcileRangeBound.End : ReconcileRangeBound.Between(items[end - 1], items[end]));
+                i == ranges ? KeyRangeBound.End : KeyRangeBound.Between(items[end - 1], items[end]));
         }
         ReconcileStep step = new RecordSetReconciler(index).Handle(Request([.. request.Ranges]));
         Assert.Equal(ReconcileOutcome.Continue, step.Outcome);
@@ -278,7 +278,7 @@ public sealed class RecordSetReconcilerTests
 
         public List<V1.Range> Ranges { get; } = [];
 
-        public void Add(ReconcileRangeBound upper)
+        public void Add(KeyRangeBound upper)
         {
             var range = new V1.Range { Fingerprint = ByteString.CopyFrom(new byte[12]) };
             if (!upper.IsEnd)

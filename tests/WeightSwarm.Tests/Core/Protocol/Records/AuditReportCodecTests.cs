@@ -21,7 +21,7 @@ public sealed class AuditReportCodecTests
 
     private void Pass(ReplicaKey copy, long agoMs) => _tracker.RecordOutcome(
         copy, StorageChallengeOutcome.Proven, 1,
-        new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
+        new AuditVerdictContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
     private Record CreateReport(int author = 9) => RecordEnvelopeCodec.Write(
         new SimKey(7, author), TestRecords.Network, RecordKind.AuditReport, [],
@@ -56,7 +56,7 @@ public sealed class AuditReportCodecTests
         Pass(Copy(2, 0), 0);
         _tracker.RecordOutcome(
             Copy(2, 0), StorageChallengeOutcome.Failed, 1,
-            new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs, true, 0, false), _timings);
+            new AuditVerdictContext(SwarmFixture.Now.UnixMs, true, 0, false), _timings);
         Pass(Copy(2, 1), 0);
         Assert.Equal(0, AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 0), _timings));
         Assert.True(AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 1), _timings) > 0);

@@ -28,7 +28,7 @@ public sealed class AuditFreshnessEvaluatorTests
 
     private void RecordOutcome(ReplicaKey copy, StorageChallengeOutcome outcome, long agoMs = 0) =>
         _tracker.RecordOutcome(
-            copy, outcome, 1, new ConditionsAtAuditEnd(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
+            copy, outcome, 1, new AuditVerdictContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
     private void Pass(ReplicaKey copy, long agoMs) => RecordOutcome(copy, StorageChallengeOutcome.Proven, agoMs);
 
@@ -50,13 +50,13 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
-    private ReplicaEvidence GetEvidence(SwarmView view, ReplicaKey copy) =>
+    private ReplicaAuditStatus GetEvidence(SwarmView view, ReplicaKey copy) =>
         GetEvidence(new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now), copy);
 
-    private static ReplicaEvidence GetEvidence(AuditFreshnessEvaluator freshness, ReplicaKey copy)
+    private static ReplicaAuditStatus GetEvidence(AuditFreshnessEvaluator freshness, ReplicaKey copy)
     {
-        var evidence = freshness.GetEvidence(copy);
-        Assert.Equal(evidence is ReplicaEvidence.Own or ReplicaEvidence.Audited, freshness.IsVerified(copy));
+        var evidence = freshness.GetAuditStatus(copy);
+        Assert.Equal(evidence is ReplicaAuditStatus.Own or ReplicaAuditStatus.Audited, freshness.IsVerified(copy));
         return evidence;
     }
 
@@ -73,7 +73,8 @@ public sealed class AuditFreshnessEvaluatorTests
             var fresh = new AuditFreshnessEvaluator(
                 view, new AuditTracker(), id => id == node ? report : null, SwarmFixture.Now);
             Assert.Equal(
-                drawn.Contains(node) ? ReplicaEvidence.Audited : ReplicaEvidence.None, fresh.GetEvidence(copy));
+                drawn.Contains(node) ? ReplicaAuditStatus.Audited : ReplicaAuditStatus.None,
+                fresh.GetAuditStatus(copy));
             Assert.Equal(drawn.Contains(node), fresh.IsVerified(copy));
         }
     }
@@ -94,7 +95,7 @@ public sealed class AuditFreshnessEvaluatorTests
             var auditor = schedule.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, passedMs, _timings))[2];
             var freshness = new AuditFreshnessEvaluator(
                 view, new AuditTracker(), id => id == auditor ? report : null, later);
-            Assert.Equal(ReplicaEvidence.Audited, freshness.GetEvidence(copy));
+            Assert.Equal(ReplicaAuditStatus.Audited, freshness.GetAuditStatus(copy));
         }
     }
 
@@ -116,8 +117,8 @@ public sealed class AuditFreshnessEvaluatorTests
         Pass(copy, 2 * _timings.AuditMs);
         var report = CreateReport(agoMs: 2 * _timings.AuditMs);
         var freshness = new AuditFreshnessEvaluator(view, new AuditTracker(), _ => report, SwarmFixture.Now);
-        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(freshness, copy));
-        Assert.Equal(ReplicaEvidence.None, GetEvidence(freshness, Copy(2, 1)));
+        Assert.Equal(ReplicaAuditStatus.Stale, GetEvidence(freshness, copy));
+        Assert.Equal(ReplicaAuditStatus.None, GetEvidence(freshness, Copy(2, 1)));
     }
 
     [Fact]
@@ -126,9 +127,9 @@ public sealed class AuditFreshnessEvaluatorTests
         var view = TwelveNodeView();
         Pass(Copy(2, 0), 2 * _timings.AuditMs - 1);
         Pass(Copy(2, 1), 2 * _timings.AuditMs);
-        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(view, Copy(2, 0)));
-        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(view, Copy(2, 1)));
-        Assert.Equal(ReplicaEvidence.None, GetEvidence(view, Copy(2, 2)));
+        Assert.Equal(ReplicaAuditStatus.Audited, GetEvidence(view, Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.Stale, GetEvidence(view, Copy(2, 1)));
+        Assert.Equal(ReplicaAuditStatus.None, GetEvidence(view, Copy(2, 2)));
     }
 
     [Fact]
@@ -136,8 +137,8 @@ public sealed class AuditFreshnessEvaluatorTests
     {
         Pass(Copy(2, 0), -_timings.ClockSkewMs);
         Pass(Copy(2, 1), -_timings.ClockSkewMs - 1);
-        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
-        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(TwelveNodeView(), Copy(2, 1)));
+        Assert.Equal(ReplicaAuditStatus.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.Stale, GetEvidence(TwelveNodeView(), Copy(2, 1)));
     }
 
     [Theory]
@@ -149,8 +150,8 @@ public sealed class AuditFreshnessEvaluatorTests
         Pass(Copy(2, 0), 100);
         RecordOutcome(Copy(2, 0), outcome);
         RecordOutcome(Copy(2, 1), outcome);
-        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
-        Assert.Equal(ReplicaEvidence.None, GetEvidence(TwelveNodeView(), Copy(2, 1)));
+        Assert.Equal(ReplicaAuditStatus.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.None, GetEvidence(TwelveNodeView(), Copy(2, 1)));
     }
 
     [Fact]
@@ -158,13 +159,13 @@ public sealed class AuditFreshnessEvaluatorTests
     {
         Pass(Copy(2, 0), 100);
         RecordOutcome(Copy(2, 0), StorageChallengeOutcome.Failed);
-        Assert.Equal(ReplicaEvidence.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
         for (var leaf = 0; leaf < AuditTracker.ClearingLeaves; leaf++)
         {
-            Assert.Equal(ReplicaEvidence.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+            Assert.Equal(ReplicaAuditStatus.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
             Pass(Copy(2, 0), 0);
         }
-        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
     }
 
     /// <summary>A lone node has verified its own copies by reading them.</summary>
@@ -172,10 +173,10 @@ public sealed class AuditFreshnessEvaluatorTests
     public void Evidence_ForOwnCopies_IsOwnUnlessTheVolumeIsAway()
     {
         var alone = new SwarmFixture().WithCopies(1).Nodes(1, 1).With(_model).Holds(1, All).SeenBy(1);
-        Assert.Equal(ReplicaEvidence.Own, GetEvidence(alone, Copy(1, 7)));
+        Assert.Equal(ReplicaAuditStatus.Own, GetEvidence(alone, Copy(1, 7)));
         Assert.Equal(1, CountVerified(alone));
         var away = new SwarmFixture().WithCopies(1).Nodes(1, 1).With(_model).HoldsAway(1, 1_000, All).SeenBy(1);
-        Assert.Equal(ReplicaEvidence.Away, GetEvidence(away, Copy(1, 7)));
+        Assert.Equal(ReplicaAuditStatus.Away, GetEvidence(away, Copy(1, 7)));
         Assert.Equal(0, CountVerified(away));
     }
 
@@ -189,8 +190,8 @@ public sealed class AuditFreshnessEvaluatorTests
         var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: "198.51.100.0/24")
             .With(_model);
         swarm.Node(2, subnet: "198.51.100.0/24").Holds(1, All).Holds(2, All).OnProbation(3, subnet: "203.0.113.0/24");
-        Assert.Equal(ReplicaEvidence.NoAuditor, GetEvidence(swarm.SeenBy(1), Copy(2, 0)));
-        Assert.Equal(ReplicaEvidence.None, GetEvidence(swarm.SeenBy(3), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.NoAuditor, GetEvidence(swarm.SeenBy(1), Copy(2, 0)));
+        Assert.Equal(ReplicaAuditStatus.None, GetEvidence(swarm.SeenBy(3), Copy(2, 0)));
     }
 
     [Fact]

@@ -14,10 +14,10 @@ public sealed class AuditTrackerTests
 
     private readonly AuditTracker _tracker = new();
 
-    private static ConditionsAtAuditEnd At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
+    private static AuditVerdictContext At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
         new(Start + ms, claimed, started, breakerOpen);
 
-    private AuditVerdict RecordOutcome(StorageChallengeOutcome outcome, ConditionsAtAuditEnd context, int leaves = 1) =>
+    private AuditVerdict RecordOutcome(StorageChallengeOutcome outcome, AuditVerdictContext context, int leaves = 1) =>
         _tracker.RecordOutcome(_copy, outcome, leaves, context, _timings, "leaf 3 is another");
 
     [Fact]

@@ -182,10 +182,10 @@ internal sealed class AuditedNetwork
             case CoreOutput.SaveAuditHistoryRequest { Audits: { } audits } save:
                 member.Saved[save.Copy] = audits;
                 break;
-            case CoreOutput.TimedChallengeRequest timed:
+            case CoreOutput.TimedHashChallengeRequest timed:
                 if (member.Key.Id == Holder || timed.Copy.Holder == Holder) TimedHashes.Add(ElapsedMs);
                 member.Timed.OnChallengeEnded(
-                    new CoreInput.TimedChallengeEnded(timed.Copy, timed.Nonce, TimedHashOutcome.InTime));
+                    new CoreInput.TimedHashChallengeEnded(timed.Copy, timed.Nonce, TimedHashOutcome.InTime));
                 break;
             case CoreOutput.AuditChallengeRequest audit when audit.Copy.Holder == Holder
                 && !_limit.TryTake(member.Key.Id, IsHolderOlder ? 8 : audit.Leaves):

@@ -288,7 +288,7 @@ public sealed class FetchProgressChallengerTests
             Verified = ByteString.CopyFrom(SliceSet.All(slices).ToBitmap()),
         }, 400 * Day, ++_seq), _now);
 
-    private SliceFetchAnnouncement GetClaim(int slice) => View().Models.Single().Claims.Single(c => c.Slice == slice);
+    private FetchClaim GetClaim(int slice) => View().Models.Single().Claims.Single(c => c.Slice == slice);
 
     private SwarmView View() => _views.Build(_ => null, [])!;
 }

@@ -45,7 +45,7 @@ internal sealed class OlderAuditor
                 && AuditReportCodec.Find(reports, other) is { } report
                 && AuditReportCodec.GetPassedMs(report, turn.Copy, _timings) >= since)) continue;
             Tracker.RecordOutcome(
-                turn.Copy, StorageChallengeOutcome.Proven, 1, new ConditionsAtAuditEnd(unixMs, true, 0, false),
+                turn.Copy, StorageChallengeOutcome.Proven, 1, new AuditVerdictContext(unixMs, true, 0, false),
                 _timings);
             audits++;
         }

@@ -73,8 +73,8 @@ public sealed class TimedCoreTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var request in outputs.OfType<CoreOutput.TimedChallengeRequest>())
-                all.AddRange(_bench.Handle(new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, timed)));
+            foreach (var request in outputs.OfType<CoreOutput.TimedHashChallengeRequest>())
+                all.AddRange(_bench.Handle(new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, timed)));
             foreach (var request in outputs.OfType<CoreOutput.AuditChallengeRequest>())
                 all.AddRange(
                     _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, audit, "other bytes")));
@@ -91,7 +91,7 @@ public sealed class TimedCoreTests
     {
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, StorageChallengeOutcome.Proven);
-        var requests = outputs.OfType<CoreOutput.TimedChallengeRequest>().ToList();
+        var requests = outputs.OfType<CoreOutput.TimedHashChallengeRequest>().ToList();
         var perPeriod = outcome == TimedHashOutcome.Slow ? 2 : 1;
         Assert.InRange(requests.Count, perPeriod, 2 * perPeriod);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
@@ -107,7 +107,7 @@ public sealed class TimedCoreTests
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedHashOutcome.Different,
             StorageChallengeOutcome.Proven);
-        Assert.NotEmpty(outputs.OfType<CoreOutput.TimedChallengeRequest>());
+        Assert.NotEmpty(outputs.OfType<CoreOutput.TimedHashChallengeRequest>());
         Assert.InRange(
             outputs.OfType<CoreOutput.AuditChallengeRequest>()
                 .Count(request => request.Leaves == ChallengeLeafSelector.MaxLeaves), 2, 4);

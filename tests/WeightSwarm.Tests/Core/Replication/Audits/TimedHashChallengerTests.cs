@@ -35,12 +35,12 @@ public sealed class TimedHashChallengerTests
         for (var until = _elapsedMs + ms; _elapsedMs < until; _elapsedMs += 100)
         {
             _state.Update(view, At(_elapsedMs));
-            foreach (var request in _outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>())
+            foreach (var request in _outbox.Drain().OfType<CoreOutput.TimedHashChallengeRequest>())
             {
                 Assert.Equal(
                     (TimedHashRangeSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
                 requests.Add(request.Copy);
-                _state.OnChallengeEnded(new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, outcome));
+                _state.OnChallengeEnded(new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, outcome));
             }
         }
         return requests;
@@ -59,22 +59,22 @@ public sealed class TimedHashChallengerTests
     public void Update_WhileAChallengeIsOpen_SendsNoOther()
     {
         var view = ThreeNodes().SeenBy(1);
-        List<CoreOutput.TimedChallengeRequest> requests = [];
+        List<CoreOutput.TimedHashChallengeRequest> requests = [];
         for (var ms = 0L; ms < 2 * _timings.TimedChallengeMs; ms += 100)
         {
             _state.Update(view, At(ms));
-            requests.AddRange(_outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>());
+            requests.AddRange(_outbox.Drain().OfType<CoreOutput.TimedHashChallengeRequest>());
         }
         var request = Assert.Single(requests);
         Assert.False(
             _state.OnChallengeEnded(
-                new CoreInput.TimedChallengeEnded(request.Copy, new Nonce(1), TimedHashOutcome.Different)));
+                new CoreInput.TimedHashChallengeEnded(request.Copy, new Nonce(1), TimedHashOutcome.Different)));
         Assert.True(
             _state.OnChallengeEnded(
-                new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
+                new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
         Assert.False(
             _state.OnChallengeEnded(
-                new CoreInput.TimedChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
+                new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, TimedHashOutcome.Different)));
         Assert.Equal(1, _state.Tracker.Get(request.Copy).Different);
     }
 
@@ -131,7 +131,7 @@ public sealed class TimedHashChallengerTests
             var now = new Instant(
                 SwarmFixture.Now.MonotonicMs + _elapsedMs, SwarmFixture.Now.UnixMs + day * 86_400_000L);
             _state.Update(view, now);
-            Assert.InRange(_outbox.Drain().OfType<CoreOutput.TimedChallengeRequest>().Count(), 0, 1);
+            Assert.InRange(_outbox.Drain().OfType<CoreOutput.TimedHashChallengeRequest>().Count(), 0, 1);
             _elapsedMs += _timings.PlanMs;
         }
     }

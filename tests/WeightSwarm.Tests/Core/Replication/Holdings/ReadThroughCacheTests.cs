@@ -88,7 +88,7 @@ public sealed class ReadThroughCacheTests
             after, output => output is CoreOutput.EvictSliceRequest or CoreOutput.PossessionChallengeRequest);
         Assert.Equal([0], GetCached(_a));
         Assert.Equal(new CacheSpaceBreakdown(0, 0, SliceBytes),
-            _bench.Core.GetCacheRoom(new SliceReadRequest(_b.ModelId, 0, 0)));
+            _bench.Core.GetCacheSpace(new SliceReadRequest(_b.ModelId, 0, 0)));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ReadThroughCacheTests
         Assert.Empty(Answer(challenges, StorageChallengeOutcome.Proven).OfType<CoreOutput.EvictSliceRequest>());
         Assert.Empty(FailForSpace(_b, 0).OfType<CoreOutput.PossessionChallengeRequest>());
         Assert.Equal(new CacheSpaceBreakdown(0, SliceBytes, 0),
-            _bench.Core.GetCacheRoom(new SliceReadRequest(_b.ModelId, 0, 0)));
+            _bench.Core.GetCacheSpace(new SliceReadRequest(_b.ModelId, 0, 0)));
     }
 
     [Fact]

@@ -261,13 +261,13 @@ public sealed class ReplicaDeletionManagerTests
     {
         Start(2, 3, 4, 5, 6, 7);
         _bench.Handle(
-            new CoreInput.UpstreamChecked(Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
+            new CoreInput.DownloadOriginChecked(Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
         Assert.Empty(
             GetOwnPersisted(Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000), RecordKind.ReleaseIntent));
         Assert.Empty(_bench.Core.Releases);
 
         _bench.Handle(
-            new CoreInput.UpstreamChecked(Model, new UpstreamCheckResult(DownloadOriginState.There, "", 2, 2)));
+            new CoreInput.DownloadOriginChecked(Model, new UpstreamCheckResult(DownloadOriginState.There, "", 2, 2)));
         Advance(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
     }
@@ -325,7 +325,7 @@ public sealed class ReplicaDeletionManagerTests
     /// <summary>This node is full of a model with four copies. Peer 2 alone holds a new one.</summary>
     private Entry StartFullNetwork()
     {
-        var policy = _bench.Core.Charter!.Policy with { MakesRoom = true };
+        var policy = _bench.Core.Charter!.Policy with { RebalancesWhenFull = true };
         _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
         Start(2, 3, 4);
         var added = PublishOtherModel();

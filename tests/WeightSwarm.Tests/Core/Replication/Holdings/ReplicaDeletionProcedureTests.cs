@@ -19,11 +19,11 @@ public sealed class ReplicaDeletionProcedureTests
         SliceDeletionReason reason = SliceDeletionReason.Drain, long dueMs = 0) =>
         new() { Model = default, Slice = 0, Reason = reason, DueMs = dueMs };
 
-    private static DeletionSafetyFacts Facts(int holders, params ReplicaDeletionTicket[] intents) => new()
+    private static ReplicaDeletionInput Facts(int holders, params ReplicaDeletionTicket[] intents) => new()
     {
         Target = 3,
         Holders =
-            [.. Enumerable.Range(2, holders).Select(n => new OtherSliceHolder(SwarmFixture.Id(n), [], Counts: true))],
+            [.. Enumerable.Range(2, holders).Select(n => new PeerReplica(SwarmFixture.Id(n), [], Counts: true))],
         Intents = [.. intents.Select(t => new ReplicaDeletionIntent(0, t))],
         Neighbours = 6,
     };
@@ -32,7 +32,7 @@ public sealed class ReplicaDeletionProcedureTests
         new(_start.UnixMs + afterMs, SwarmFixture.Id(node));
 
     private ReplicaDeletionAttempt Announced(
-        DeletionSafetyFacts facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
+        ReplicaDeletionInput facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
     {
         var (release, action) = _rule.Advance(Wanted(reason), facts, _start);
         Assert.Equal(ReplicaDeletionAction.Announce, action);
@@ -40,7 +40,7 @@ public sealed class ReplicaDeletionProcedureTests
     }
 
     private ReplicaDeletionAttempt Collecting(
-        DeletionSafetyFacts facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
+        ReplicaDeletionInput facts, SliceDeletionReason reason = SliceDeletionReason.Drain)
     {
         var (release, action) = _rule.Advance(Announced(facts, reason), facts, _start.Plus(_timings.ReleaseWaitMs));
         Assert.Equal(ReplicaDeletionAction.Challenge, action);
@@ -51,7 +51,7 @@ public sealed class ReplicaDeletionProcedureTests
         nodes.Aggregate(release, (r, node) =>
         ReplicaDeletionProcedure.RecordProof(r, SwarmFixture.Id(node), StorageChallengeOutcome.Proven, ticketMs: 0));
 
-    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, DeletionSafetyFacts facts, long afterMs = 1) =>
+    private ReplicaDeletionStep Decide(ReplicaDeletionAttempt release, ReplicaDeletionInput facts, long afterMs = 1) =>
         _rule.Advance(release, facts, _start.Plus(_timings.ReleaseWaitMs + afterMs));
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class ReplicaDeletionProcedureTests
     [Fact]
     public void Waiting_BeforeItsTurn_Waits() => Assert.Equal(
         "waiting for its turn",
-        _rule.Advance(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Release.StatusText);
+        _rule.Advance(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Attempt.StatusText);
 
     [Fact]
     public void Waiting_CopiesThatAreBeingReleased_DoNotCount() => Assert.Equal(
@@ -230,8 +230,8 @@ public sealed class ReplicaDeletionProcedureTests
     [Fact]
     public void Collecting_SmallerTicketWithdrawnMeanwhile_StaysExcluded()
     {
-        var seen = _rule.Advance(Announced(Facts(3)), Facts(3, Ticket(4, -1)), _start.Plus(1000)).Release;
-        var asking = _rule.Advance(seen, Facts(3), _start.Plus(_timings.ReleaseWaitMs)).Release;
+        var seen = _rule.Advance(Announced(Facts(3)), Facts(3, Ticket(4, -1)), _start.Plus(1000)).Attempt;
+        var asking = _rule.Advance(seen, Facts(3), _start.Plus(_timings.ReleaseWaitMs)).Attempt;
         Assert.DoesNotContain(SwarmFixture.Id(4), asking.Challenged);
         Assert.Equal(ReplicaDeletionAction.Withdraw, Decide(WithProofs(asking, 2, 3), Facts(3)).Action);
     }
@@ -277,7 +277,7 @@ public sealed class ReplicaDeletionProcedureTests
     [Fact]
     public void BackingOff_RetriesWithANewTicketAndNoOldProofs()
     {
-        var withdrawn = Decide(WithProofs(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Release;
+        var withdrawn = Decide(WithProofs(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Attempt;
         var due = _start.Plus(withdrawn.DueMs - _start.MonotonicMs);
         Assert.Equal(ReplicaDeletionAction.None, _rule.Advance(withdrawn, Facts(3), due.Plus(-1)).Action);
         var (again, action) = _rule.Advance(withdrawn, Facts(3), due);

@@ -14,8 +14,8 @@ public sealed class SliceSwapPlanTests
     private static SliceAwaitingSpace[] Want(params long[] bytes) =>
         [.. bytes.Select((size, slice) => new SliceAwaitingSpace(_new, slice, size, Copies: 1))];
 
-    private static ReleasableSlice[] Spare(int others, params long[] bytes) =>
-        [.. bytes.Select((size, slice) => new ReleasableSlice(_old, slice, size, others, Floor: 3))];
+    private static DeletableReplica[] Spare(int others, params long[] bytes) =>
+        [.. bytes.Select((size, slice) => new DeletableReplica(_old, slice, size, others, Floor: 3))];
 
     [Theory]
     [InlineData(1, 0, 3)]

@@ -25,7 +25,7 @@ internal sealed class WatchedModel
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
-            .OrderBy(key => UpstreamStatusVerdict.ComputeScore(_entry.ModelId, key.Id))];
+            .OrderBy(key => DownloadOriginVerdict.ComputeScore(_entry.ModelId, key.Id))];
         _schedulers = [.. Holders.Select(_ => new UpstreamCheckScheduler())];
         Offer(TestRecords.Charter(
             TestRecords.Founder, new Policy(copies, TimingProfile.Real, FailureDomainRule.Node, 1 << 30)));

@@ -130,7 +130,7 @@ internal sealed class ClosedLoop
         ClaimTimes.Add(ElapsedMs);
         member.Fetching.Add(step.Slice, _now + _options.TransferMs);
         member.FreeBytes -= step.Bytes;
-        var claim = new SliceFetchAnnouncement(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
+        var claim = new FetchClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
         Broadcast(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
         BroadcastFreeBytes(member);
     }
@@ -207,7 +207,7 @@ internal sealed class ClosedLoop
 
     private void BroadcastFreeBytes(Member member)
     {
-        var freeBytes = SizeQuantiser.Quantise(member.FreeBytes);
+        var freeBytes = PublishedSizeQuantiser.Quantise(member.FreeBytes);
         Broadcast(member, m =>
         {
             m.KnownFreeBytes[member.Number] = freeBytes;
@@ -222,7 +222,7 @@ internal sealed class ClosedLoop
             Number = number;
             FreeBytes = number < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes;
             KnownFreeBytes = [.. Enumerable.Range(0, options.Nodes).Select(n =>
-                SizeQuantiser.Quantise(
+                PublishedSizeQuantiser.Quantise(
                     n < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes))];
             LastDeliveryMs = new long[options.Nodes];
             Dead = random.NextBelow(100) < options.DeadPercent;
@@ -240,7 +240,7 @@ internal sealed class ClosedLoop
         public SortedSet<int> Held { get; } = [];
         public SortedDictionary<int, long> Fetching { get; } = [];
         public SortedSet<(int Node, int Slice)> KnownHeld { get; } = [];
-        public SortedDictionary<(int Slice, int Node), SliceFetchAnnouncement> KnownClaims { get; } = [];
+        public SortedDictionary<(int Slice, int Node), FetchClaim> KnownClaims { get; } = [];
         public long[] KnownFreeBytes { get; }
         public ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? Nodes { get; set; }
         public long[] LastDeliveryMs { get; }

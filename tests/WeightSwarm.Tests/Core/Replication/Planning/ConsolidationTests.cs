@@ -41,7 +41,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
 
     private static List<int> FindSurplus(SwarmView view)
     {
-        var reader = new DeletionSafetyFactsReader(view, view.Self, SwarmFixture.Now);
+        var reader = new ReplicaDeletionInputReader(view, view.Self, SwarmFixture.Now);
         return [.. GetSituation(view).Held.Values.SelectMany(held => held.Slices)
             .Where(slice => reader.IsSurplus(view.Models[0], reader.Read(_model.ModelId, slice)!))];
     }
@@ -140,7 +140,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
             {
                 var swarm = new SwarmFixture().WithCopies(Copies, timings: TimingProfile.Real).With(_model);
                 for (var other = 0; other < Nodes; other++)
-                    swarm.Node(other, free: SizeQuantiser.Quantise((quota[other] - held[other].Count) * GiB))
+                    swarm.Node(other, free: PublishedSizeQuantiser.Quantise((quota[other] - held[other].Count) * GiB))
                         .Holds(other, [.. held[other]]);
                 var view = swarm.SeenBy(node);
                 var surplus = node >= olderDaemons ? FindSurplus(view) : [.. held[node].Where(

@@ -27,7 +27,7 @@ public sealed class FullNetworkPlanningTests
     [InlineData(0, 0, 100)]
     public void Shortfall_AsksOnlyForSpaceThatIsCertainlyMissing(long freeGiB, long absentHours, long neededGiB)
     {
-        var view = CreateSwarm(2).Node(2, absentHours * Hour, SizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
+        var view = CreateSwarm(2).Node(2, absentHours * Hour, PublishedSizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
 
         Assert.Equal(neededGiB * GiB, SpaceShortfallCalculator.Compute(view, SwarmFixture.Now));
     }
@@ -41,7 +41,8 @@ public sealed class FullNetworkPlanningTests
         var view = (isCopying ? swarm.Claims(3, slice: 0, progress: 50) : swarm).SeenBy(2);
 
         var plan = new ReplicationPlanner().Plan(
-            view with { Policy = view.Policy with { MakesRoom = true } }, SwarmFixture.CreateSituation(freeBytes: 0),
+            view with { Policy = view.Policy with { RebalancesWhenFull = true } },
+            SwarmFixture.CreateSituation(freeBytes: 0),
             SwarmFixture.Now);
 
         Assert.Equal(!isCopying, plan.Shortages.Any(shortage => shortage.Slice == 50));
@@ -53,7 +54,7 @@ public sealed class FullNetworkPlanningTests
     public void FetchIntoRoomMadeForIt_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
     {
         var first = SliceSet.Create([0]);
-        var own = SwarmFixture.CreateSituation(fetching: first) with { RoomMadeFor = (_model.ModelId, first) };
+        var own = SwarmFixture.CreateSituation(fetching: first) with { SpaceFreedFor = (_model.ModelId, first) };
 
         var plan = new ReplicationPlanner().Plan(
             CreateSwarm(5, absentHours * Hour).Node(2).SeenBy(2), own, SwarmFixture.Now);

@@ -99,11 +99,11 @@ public sealed class ProbationTests
     public void Release_ReliesOnYoungNodesForAtMostAThirdOfTheTarget(int established, int young, int relied)
     {
         var holders = Enumerable.Range(0, young)
-            .Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
-            .Concat(Enumerable.Range(100, established).Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true)));
+            .Select(i => new PeerReplica(SwarmFixture.Id(i), [], true, OnProbation: true))
+            .Concat(Enumerable.Range(100, established).Select(i => new PeerReplica(SwarmFixture.Id(i), [], true)));
         Assert.Equal(
             relied, ReplicaDeletionProcedure.CountSeen(
-                new DeletionSafetyFacts { Target = 5, Holders = [.. holders] }));
+                new ReplicaDeletionInput { Target = 5, Holders = [.. holders] }));
     }
 
     /// <summary>

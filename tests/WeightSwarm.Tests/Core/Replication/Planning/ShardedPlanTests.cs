@@ -103,7 +103,7 @@ public sealed class ShardedPlanTests
         List<int> joined = [];
         foreach (var node in nodes.Where(n => !GetBuckets(n).Contains(_bucket)))
         {
-            var own = new OwnCatalogueShardSubscriptions(
+            var own = new LocalShardSubscriptions(
                 SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
             own.Shard([], TimingProfile.Real, SwarmFixture.Now);
             var view = CreateView(swarm, GetBuckets) with { Self = SwarmFixture.Id(node) };
@@ -123,7 +123,7 @@ public sealed class ShardedPlanTests
     public void Shortfall_SubscriberStaysWhileNeeded(int candidates, bool stays)
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
-        var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
         Assert.Equal(stays, UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
     }
@@ -132,7 +132,7 @@ public sealed class ShardedPlanTests
     public void Shortfall_FullNodeDoesNotSubscribe()
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
-        var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
         Assert.Empty(UndersubscribedShardSelector.SelectBuckets(
             CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));

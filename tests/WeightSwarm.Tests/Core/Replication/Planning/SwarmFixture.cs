@@ -21,7 +21,7 @@ internal sealed class SwarmFixture
 
     private readonly SortedDictionary<NodeId, NetworkMemberSnapshot> _nodes = [];
     private readonly List<(int Model, ModelSlicesOnNode Holder)> _holders = [];
-    private readonly List<(int Model, SliceFetchAnnouncement Claim)> _claims = [];
+    private readonly List<(int Model, FetchClaim Claim)> _claims = [];
     private readonly List<Entry> _entries = [];
     private Policy _policy = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
 
@@ -144,8 +144,8 @@ internal sealed class SwarmFixture
     {
         _holders.Add((0, new ModelSlicesOnNode(Id(node), SliceSet.Create(slices), SliceSet.Empty, false)
         {
-            Away = SliceSet.Create(slices),
-            AwaySinceMs = Now.UnixMs - awayMs,
+            Unavailable = SliceSet.Create(slices),
+            UnavailableSinceMs = Now.UnixMs - awayMs,
         }));
         return this;
     }
@@ -162,7 +162,7 @@ internal sealed class SwarmFixture
     public SwarmFixture Claims(
         int node, int slice, ulong score = 1, int progress = 0, long quietMs = 0, ulong epoch = 0)
     {
-        _claims.Add((0, new SliceFetchAnnouncement(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
+        _claims.Add((0, new FetchClaim(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
         return this;
     }
 

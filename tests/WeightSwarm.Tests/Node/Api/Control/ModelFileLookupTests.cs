@@ -35,7 +35,7 @@ public sealed class ModelFileLookupTests
     [InlineData("", "*Q2_K*", "no-such-file")]
     [InlineData("", "*Q4_0* *Q8_0*", "ambiguous")]
     public async Task FilesOfAPullRequestOrOfTwoCommits_AreNotChosen(string tag, string patterns, string code) =>
-        Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => FindAsync(tag, patterns))).Code);
+        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => FindAsync(tag, patterns))).Code);
 
     private static async Task<Entry> FindAsync(string tag, string patterns)
     {

@@ -112,7 +112,7 @@ public sealed class DashboardAuthenticatorTests : IDisposable
     }
 
     private DashboardAuthenticator CreateAuthenticator() =>
-        new(_state, new HttpServerPorts { Number = 6892 }, new Clock(_time));
+        new(_state, new HttpServerPorts { Loopback = 6892 }, new Clock(_time));
 
     private static string GetKey(string link) => link[(link.IndexOf("key=", StringComparison.Ordinal) + 4)..];
 

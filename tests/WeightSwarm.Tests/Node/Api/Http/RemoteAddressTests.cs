@@ -13,7 +13,7 @@ public sealed class RemoteAddressTests
 {
     private static readonly Clock _clock = new(TimeProvider.System);
 
-    private readonly LocalNetwork _network = new(_clock, () =>
+    private readonly LanAddressClassifier _network = new(_clock, () =>
     [
         new LocalNetworkInterface("docker0", 2, [new(IPAddress.Parse("172.17.0.1"), 16)]),
         new LocalNetworkInterface(

@@ -31,7 +31,7 @@ public sealed class FileFilterPatternCheckTests : IDisposable
     [Fact]
     public void Run_IncludeUsedAsAnAllowList_IsRejected()
     {
-        var error = Assert.Throws<ControlException>(() => Run(["*.gguf"], []));
+        var error = Assert.Throws<CommandException>(() => Run(["*.gguf"], []));
         Assert.Contains("--exclude GLOB", error.Message, StringComparison.Ordinal);
     }
 

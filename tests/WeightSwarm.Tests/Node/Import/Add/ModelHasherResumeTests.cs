@@ -37,7 +37,7 @@ public sealed class ModelHasherResumeTests : IDisposable
         await HashAndCancelAsync();
         // If the file were read again, its real hash would replace the forged one.
         var forged = GetSavedFile(_a) with { Sha256 = Hash256.Compute("forged"u8) };
-        _store.Ingest.Save(new ImportHashCacheKey("n", 2 * K, true), [forged]);
+        _store.ImportHashes.Save(new ImportHashCacheKey("n", 2 * K, true), [forged]);
         var model = await Hash("n");
         Assert.Equal(forged.Sha256, model.Manifest.Files[0].Sha256);
         Assert.Equal(forged.Bytes, model.ReusedBytes);
@@ -93,7 +93,8 @@ public sealed class ModelHasherResumeTests : IDisposable
     public async Task Hash_SavedLayerOfWrongSize_ReadsTheFile()
     {
         var expected = await Hash("n");
-        _store.Ingest.Save(new ImportHashCacheKey("n", 2 * K, true), [GetSavedFile(_a) with { Layer = new byte[32] }]);
+        _store.ImportHashes.Save(
+            new ImportHashCacheKey("n", 2 * K, true), [GetSavedFile(_a) with { Layer = new byte[32] }]);
         var again = await Hash("n");
         Assert.Equal(expected.MetainfoBytes.ToArray(), again.MetainfoBytes.ToArray());
         Assert.Equal(40 * K, again.ReusedBytes);
@@ -110,17 +111,18 @@ public sealed class ModelHasherResumeTests : IDisposable
             if (progress.Bytes >= 25 * K) cancellation.Cancel();
         });
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new ModelHasher(1).HashAsync(
-            ModelFolderScanner.Run(_folder.Root), "n", sink, 2 * K, _store.Ingest, cancellation.Token));
-        Assert.DoesNotContain(_store.Ingest.Load(new ImportHashCacheKey("n", 2 * K, true)), file => file.Path == _b);
+            ModelFolderScanner.Run(_folder.Root), "n", sink, 2 * K, _store.ImportHashes, cancellation.Token));
+        Assert.DoesNotContain(
+            _store.ImportHashes.Load(new ImportHashCacheKey("n", 2 * K, true)), file => file.Path == _b);
     }
 
     private CachedFileHashes GetSavedFile(string path) =>
-        _store.Ingest.Load(new ImportHashCacheKey("n", 2 * K, true)).Single(file => file.Path == path);
+        _store.ImportHashes.Load(new ImportHashCacheKey("n", 2 * K, true)).Single(file => file.Path == path);
 
     private async Task<HashedModel> Hash(string name, bool useStore = true)
     {
         var result = await new ModelHasher(2).HashAsync(
-            ModelFolderScanner.Run(_folder.Root), name, null, 2 * K, useStore ? _store.Ingest : null);
+            ModelFolderScanner.Run(_folder.Root), name, null, 2 * K, useStore ? _store.ImportHashes : null);
         return result.Model ?? throw new InvalidOperationException(result.Reason);
     }
 

@@ -47,7 +47,7 @@ public sealed class ModelLocationTests : IDisposable
         Assert.Equal(Later, ModelLocation.FindAll(repository, "")[0].Commit);
         Assert.Equal(Commit, ModelLocation.FindAll(repository, Commit[..7])[0].Commit);
         File.Delete(_folder.Path("models--org--m/refs/main"));
-        var error = Assert.Throws<ControlException>(() => ModelLocation.FindAll(repository, ""));
+        var error = Assert.Throws<CommandException>(() => ModelLocation.FindAll(repository, ""));
         Assert.Contains(Commit, error.Message, StringComparison.Ordinal);
         Assert.Contains("--revision", error.Message, StringComparison.Ordinal);
     }
@@ -71,7 +71,7 @@ public sealed class ModelLocationTests : IDisposable
         _folder.Write($"models--org--m/blobs/{Commit[..8]}.incomplete", [1]);
         HuggingFaceCache.CheckComplete(snapshot);
         var unfinished = _folder.Write("models--org--m/blobs/abcd.incomplete", [1]);
-        var error = Assert.Throws<ControlException>(() => HuggingFaceCache.CheckComplete(snapshot));
+        var error = Assert.Throws<CommandException>(() => HuggingFaceCache.CheckComplete(snapshot));
         Assert.Contains(unfinished, error.Message, StringComparison.Ordinal);
         HuggingFaceCache.CheckComplete(Path.Combine(snapshot, "w.bin"));
     }

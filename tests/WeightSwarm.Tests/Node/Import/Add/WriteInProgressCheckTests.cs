@@ -28,7 +28,7 @@ public sealed class WriteInProgressCheckTests : IDisposable
         using (File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite))
             WriteInProgressCheck.CheckWriters(scan);
         using var writer = File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
-        var error = Assert.Throws<ControlException>(() => WriteInProgressCheck.CheckWriters(scan));
+        var error = Assert.Throws<CommandException>(() => WriteInProgressCheck.CheckWriters(scan));
         Assert.Equal(CommandExitCode.VerificationFailed, error.Exit);
         Assert.Contains($"'{path}' is being written", error.Message, StringComparison.Ordinal);
     }
@@ -41,7 +41,7 @@ public sealed class WriteInProgressCheckTests : IDisposable
         _folder.Write("w", [1]);
         var scan = ModelFolderScanner.Run(_folder.Root);
         var path = _folder.Write(name, [1, 2]);
-        var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
+        var error = await Assert.ThrowsAsync<CommandException>(() => CheckAsync(scan));
         Assert.Contains($"'{path}' {change}", error.Message, StringComparison.Ordinal);
     }
 
@@ -52,7 +52,7 @@ public sealed class WriteInProgressCheckTests : IDisposable
         _folder.Write("other", [1]);
         var scan = ModelFolderScanner.Run(_folder.Root);
         File.Delete(path);
-        var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
+        var error = await Assert.ThrowsAsync<CommandException>(() => CheckAsync(scan));
         Assert.Contains($"'{path}' disappeared", error.Message, StringComparison.Ordinal);
     }
 

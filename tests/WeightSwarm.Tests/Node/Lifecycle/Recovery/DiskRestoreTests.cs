@@ -49,7 +49,7 @@ public sealed class DiskRestoreTests : IDisposable
     {
         var disk = Write(_temp.At("a"), ..);
         using (var file = SharedFile.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
-        Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(disk))).Code);
+        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => RestoreAsync(disk))).Code);
         Assert.Null(ListDisk(verify: false, disk).PresentBytes);
         Assert.Empty(await RestoreAsync(disk, Write(_temp.At("b"), ..1)));
         AssertRestored(Target);
@@ -69,7 +69,7 @@ public sealed class DiskRestoreTests : IDisposable
     {
         Directory.CreateDirectory(Target);
         File.WriteAllText(Path.Combine(Target, "empty"), "mine");
-        var error = await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(Write(_temp.At("a"), ..)));
+        var error = await Assert.ThrowsAsync<CommandException>(() => RestoreAsync(Write(_temp.At("a"), ..)));
         Assert.Equal(("exists", "mine"), (error.Code, File.ReadAllText(Path.Combine(Target, "empty"))));
     }
 
@@ -106,8 +106,8 @@ public sealed class DiskRestoreTests : IDisposable
         return shell.ExitCode;
     }
 
-    private ModelCoverageOnDisks ListDisk(bool verify, string disk) =>
-        Assert.Single(ModelCoverageOnDisks.List([disk], verify, _ => { }, _warnings.Add, default));
+    private ModelCompletenessReport ListDisk(bool verify, string disk) =>
+        Assert.Single(ModelCompletenessReport.List([disk], verify, _ => { }, _warnings.Add, default));
 
     private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
         (await RestoreFromDisksHandler.RunAsync(

@@ -53,7 +53,7 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.Null(_ledger.TryReserve(id, 1));
 
         Assert.Equal(0, _writer.Write(Content, id, folder, null));
-        Assert.NotNull(new ModelFoundOnDisks(Content.Entry.ModelId, [folder]).Load().Content);
+        Assert.NotNull(new RecoverableModel(Content.Entry.ModelId, [folder]).Load().Content);
         Assert.Equal(DonatedFolderStructure.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
     }
 

@@ -52,7 +52,7 @@ public sealed class ModelDiagnosticsTests
         var incomplete = SwarmFixture.Model(1, slices: 1, copies: 1) with
         {
             Model = "org/model",
-            Facts = new ModelWeightMetadata { ShardsPresent = 1, ShardsExpected = 2 },
+            WeightMetadata = new ModelWeightMetadata { ShardsPresent = 1, ShardsExpected = 2 },
         };
         var view = new SwarmFixture().With(incomplete).Nodes(1, 3).Holds(1, 0).SeenBy(1);
         Assert.Empty(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));

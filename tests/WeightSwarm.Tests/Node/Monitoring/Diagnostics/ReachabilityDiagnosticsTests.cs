@@ -17,10 +17,10 @@ public sealed class ReachabilityDiagnosticsTests
     private static SwarmFixture CreateHomes(bool relays = false) => new SwarmFixture().WithCopies(1)
         .With(Model(0, slices: 2)).Nodes(1, 3).BehindNat(usesRelays: true, 1, 2, 3).Server(Server, relays);
 
-    private static HolderReachability GetReach(SwarmFixture swarm, bool hasPeers = true)
+    private static PeerReachability GetReach(SwarmFixture swarm, bool hasPeers = true)
     {
         var view = swarm.SeenBy(1);
-        return new HolderReachability(view, new NodeConnectivity(view, [], hasPeers ? [Id(Server)] : []));
+        return new PeerReachability(view, new NodeConnectivity(view, [], hasPeers ? [Id(Server)] : []));
     }
 
     private static ModelReachability CheckModel(SwarmFixture swarm, bool hasPeers = true) =>

@@ -39,24 +39,24 @@ public sealed class NotificationRecipientTests : IDisposable
     [Fact]
     public void Store_KeepsHistory_UntilReceiverIsRemoved()
     {
-        var history = new NotificationHistory(5, 7, [new NotifiedProblem("disk-full", "/srv", "Full", 5, 2, 0)]);
+        var history = new NotificationHistory(5, 7, [new ProblemNotification("disk-full", "/srv", "Full", 5, 2, 0)]);
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Notices.Add(new NotificationRecipient("a@example.org"));
-            store.Notices.Add(new NotificationRecipient("https://example.org/", IsHeartbeat: true));
-            store.Notices.Save("a@example.org", history);
+            store.Notifications.Add(new NotificationRecipient("a@example.org"));
+            store.Notifications.Add(new NotificationRecipient("https://example.org/", IsHeartbeat: true));
+            store.Notifications.Save("a@example.org", history);
         }
         using var reopened = StoreFiles.Open(_folder);
         Assert.Equal(
             [new NotificationRecipient("a@example.org"),
                 new NotificationRecipient("https://example.org/", IsHeartbeat: true)],
-            reopened.Notices.ListReceivers());
-        var read = reopened.Notices.GetHistory("a@example.org");
+            reopened.Notifications.ListRecipients());
+        var read = reopened.Notifications.GetHistory("a@example.org");
         Assert.Equal((history.SentMs, history.GapMs), (read.SentMs, read.GapMs));
         Assert.Equal(history.Diagnostics.AsEnumerable(), read.Diagnostics);
-        reopened.Notices.Remove("a@example.org");
-        Assert.Single(reopened.Notices.ListReceivers());
-        Assert.Empty(reopened.Notices.GetHistory("a@example.org").Diagnostics);
+        reopened.Notifications.Remove("a@example.org");
+        Assert.Single(reopened.Notifications.ListRecipients());
+        Assert.Empty(reopened.Notifications.GetHistory("a@example.org").Diagnostics);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class NotificationTests
         };
         var changes = new AlertChanges(
             [Alert.FromDiagnostics([risk])[1], .. Alert.FromDiagnostics([_unavailable])],
-            [new NotifiedProblem("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
+            [new ProblemNotification("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
         Assert.Equal("""
             WeightSwarm on nas: model at risk, donation away; disk full: resolved
 
@@ -57,7 +57,7 @@ public sealed class NotificationTests
     public void LastProblemResolved_ReportsAllResolved() => Assert.StartsWith(
         "WeightSwarm on nas: all problems resolved\n",
         Notification.FromChanges(
-            new AlertChanges([], [new NotifiedProblem("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas")
+            new AlertChanges([], [new ProblemNotification("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas")
             .Text,
         StringComparison.Ordinal);
 
@@ -74,7 +74,7 @@ public sealed class NotificationTests
     public void ManyResolvedProblems_ShareOneLine()
     {
         var resolved = Enumerable.Range(0, 5)
-            .Select(n => new NotifiedProblem("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
+            .Select(n => new ProblemNotification("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
         Assert.EndsWith(
             "\n\nResolved for org/0, org/1, org/2 and 2 more: model at risk.",
             Notification.FromChanges(new AlertChanges([], [.. resolved], 0), "nas").Text, StringComparison.Ordinal);

@@ -32,11 +32,11 @@ public class HuggingFaceAddPlanTests
 
     [Fact]
     public void PatternWithoutMatch_IsRejected() =>
-        Assert.Equal("no-such-file", Assert.Throws<ControlException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code);
+        Assert.Equal("no-such-file", Assert.Throws<CommandException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code);
 
     [Fact]
     public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
-        "unsuitable", Assert.Throws<ControlException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
+        "unsuitable", Assert.Throws<CommandException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
 
     private static IEnumerable<string> GetPaths(HuggingFaceAddPlan plan) => plan.Model.Files.Select(file => file.Path);
 

@@ -48,7 +48,7 @@ public sealed class HuggingFaceModelReaderTests
     {
         _getStatus = _ => 502;
 
-        var error = await Assert.ThrowsAsync<ControlException>(() => ReadAsync("", mayBePath));
+        var error = await Assert.ThrowsAsync<CommandException>(() => ReadAsync("", mayBePath));
 
         Assert.Equal(code, error.Code);
         Assert.Contains("502", error.Message, StringComparison.Ordinal);

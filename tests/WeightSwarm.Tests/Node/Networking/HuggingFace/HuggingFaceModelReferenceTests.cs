@@ -69,7 +69,7 @@ public class HuggingFaceModelReferenceTests
     [InlineData("http://localhost.example")]
     public void LoopbackDaemon_AcceptsOnlyLoopbackHub(string hub)
     {
-        var error = Assert.Throws<ControlException>(
+        var error = Assert.Throws<CommandException>(
             () => HuggingFaceModelReference.Parse("org/m", hub, "", _loopback, OwnPort));
         Assert.Equal((CommandExitCode.Refused, "stays-on-loopback"), (error.Exit, error.Code));
         const string local = "http://127.0.0.1:81";
@@ -84,6 +84,6 @@ public class HuggingFaceModelReferenceTests
     [InlineData("org/..", "", "bad-name")]
     [InlineData("spaces/org/m", "", "no-model")]
     public void InvalidReference_IsRejected(string model, string hub, string code) => Assert.Equal(
-        code, Assert.Throws<ControlException>(() => HuggingFaceModelReference.Parse(model, hub, "", _anywhere, OwnPort))
+        code, Assert.Throws<CommandException>(() => HuggingFaceModelReference.Parse(model, hub, "", _anywhere, OwnPort))
             .Code);
 }

@@ -51,7 +51,7 @@ public sealed class TypedModelNameTests
 
     [Fact]
     public void UnknownQuantisation_ListsTheOthers() => Assert.Contains(
-        "it has Q4_K, Q4_K_M, Q8_0", Assert.Throws<ControlException>(() => CreatePlan("org/m:Q5_0", "")).Message,
+        "it has Q4_K, Q4_K_M, Q8_0", Assert.Throws<CommandException>(() => CreatePlan("org/m:Q5_0", "")).Message,
         StringComparison.Ordinal);
 
     [Fact]

@@ -20,9 +20,9 @@ public sealed class ModelDiskLayoutTests : IDisposable
 
     private ModelDiskLayout Cut => ModelDiskLayout.CreatePerSlice(_model.Metainfo, _model.Entry);
 
-    private string GetPath(ModelDiskFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
+    private string GetPath(StoredModelFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
 
-    private byte[] GetBytes(ModelDiskFile file)
+    private byte[] GetBytes(StoredModelFile file)
     {
         var index = file.Pieces == 0
             ? Enumerable.Range(0, _model.Metainfo.Files.Length).First(i => _model.Metainfo.Files[i].Path == file.Path)
@@ -43,7 +43,7 @@ public sealed class ModelDiskLayoutTests : IDisposable
     [Fact]
     public void Uncut_MatchesTorrentLayout() => Assert.Equal(
         _model.Metainfo.Files.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)),
-        ModelDiskLayout.CreateUncut(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
+        ModelDiskLayout.CreateWhole(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
 
     [Fact]
     public void Cut_HasEveryPieceOnce_AndNoFileInTwoSlices()
@@ -66,7 +66,7 @@ public sealed class ModelDiskLayoutTests : IDisposable
     [Fact]
     public void ArrivedFiles_AreCutAtSliceBoundaries_AndExtraFilesAreDeleted()
     {
-        foreach (var file in ModelDiskLayout.CreateUncut(_model.Metainfo).All)
+        foreach (var file in ModelDiskLayout.CreateWhole(_model.Metainfo).All)
         {
             var path = _folder.At("new", file.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);

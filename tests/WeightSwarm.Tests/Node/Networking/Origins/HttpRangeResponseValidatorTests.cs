@@ -45,14 +45,14 @@ public sealed class HttpRangeResponseValidatorTests
     public void DifferentRange_IsWrongContent(long from, long to, long total)
     {
         using var part = CreatePartialResponse(from, to, total);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
     }
 
     [Fact]
     public void MissingContentRange_IsWrongContent()
     {
         using var part = CreateResponse(HttpStatusCode.PartialContent, 100);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class HttpRangeResponseValidatorTests
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentLength = 99;
         using var full = CreateFullResponse(FileBytes - 1);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(full)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(full)!.Kind);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentEncoding.Add("gzip");
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
         part.Content.Headers.ContentEncoding.Clear();
         part.Content.Headers.ContentEncoding.Add("identity");
         Assert.Null(Validate(part));
@@ -81,7 +81,7 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentType = MediaTypeHeaderValue.Parse("text/html; charset=utf-8");
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
         Assert.Null(HttpRangeResponseValidator.Validate(part, _range, "docs/index.HTML", FileBytes, default));
     }
 
@@ -101,7 +101,7 @@ public sealed class HttpRangeResponseValidatorTests
     public void StatusCode_MapsToFault(int status, object fault)
     {
         using var response = CreateResponse((HttpStatusCode)status, 0);
-        Assert.Equal((WebSeedErrorKind)fault, Validate(response)!.Fault);
+        Assert.Equal((WebSeedErrorKind)fault, Validate(response)!.Kind);
     }
 
     private static WebSeedError? Validate(HttpResponseMessage response) =>

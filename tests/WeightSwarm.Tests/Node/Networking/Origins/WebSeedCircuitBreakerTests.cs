@@ -32,7 +32,7 @@ public sealed class WebSeedCircuitBreakerTests
         health.RecordFailure(CreateDiagnostic(WebSeedErrorKind.Failing), _real, Now + 1_000, 0);
         Assert.Equal(2_000, health.GetRemainingBackoffMs(Now + 1_000));
         health.RecordSuccess(Now + 3_000);
-        Assert.Null(health.Diagnostic);
+        Assert.Null(health.LastError);
         health.RecordFailure(CreateDiagnostic(WebSeedErrorKind.Failing), _real, Now + 3_000, 0);
         Assert.Equal(1_000, health.GetRemainingBackoffMs(Now + 3_000));
     }
@@ -44,7 +44,7 @@ public sealed class WebSeedCircuitBreakerTests
         health.RecordFailure(CreateDiagnostic(WebSeedErrorKind.WrongBytes), _real, Now, 0);
         health.RecordSuccess(Now + 1);
         Assert.Equal(Day - 1, health.GetRemainingBackoffMs(Now + 1));
-        Assert.Equal(WebSeedErrorKind.WrongBytes, health.Diagnostic!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongBytes, health.LastError!.Kind);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class WebSeedCircuitBreakerTests
         var health = new WebSeedCircuitBreaker();
         health.RecordFailure(CreateDiagnostic(WebSeedErrorKind.WrongBytes), _real, Now, 0);
         health.RecordFailure(CreateDiagnostic(WebSeedErrorKind.Gone), _real, Now, 0);
-        Assert.Equal(WebSeedErrorKind.WrongBytes, health.Diagnostic!.Fault);
+        Assert.Equal(WebSeedErrorKind.WrongBytes, health.LastError!.Kind);
         Assert.Equal(Day, health.GetRemainingBackoffMs(Now));
     }
 

@@ -25,7 +25,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
         time.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("east", TimeSpan.FromHours(9), "east", "east"));
         var counter = Start(time);
         var source = new MonthlyCapPauseCondition(counter);
-        counter.SetCommandedCap(1_000);
+        counter.SetCliCap(1_000);
         counter.Add(1_000);
         _relay.AddBytes(7);
         Assert.Equal(Parse("2027-03-31T15:00:00").ToUnixTimeMilliseconds(), source.Check()!.UntilMs);
@@ -82,7 +82,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     public void Crash_LosesAtMostAHundredthOfTheCap()
     {
         var counter = Start();
-        counter.SetCommandedCap(100_000);
+        counter.SetCliCap(100_000);
         for (var total = 300; total < 6_000; total += 300)
         {
             counter.Add(300);
@@ -96,7 +96,7 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     {
         var (counter, signals) = (Start(), 0);
         counter.CapReached += () => signals++;
-        counter.SetCommandedCap(1_000);
+        counter.SetCliCap(1_000);
         foreach (var bytes in new[] { 999, 1, 749_000 }) counter.Add(bytes);
         Assert.Equal(1, signals);
         Assert.Contains(

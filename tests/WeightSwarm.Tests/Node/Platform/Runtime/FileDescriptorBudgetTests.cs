@@ -27,8 +27,8 @@ public sealed class FileDescriptorBudgetTests
         var budget = new FileDescriptorBudget(64);
 
         Assert.Equal(256, budget.MinLimit);
-        Assert.Equal(new EngineDescriptorLimits(17, 23), budget.MainEngine);
-        Assert.Equal(new EngineDescriptorLimits(4, 10), budget.TemporaryEngine);
+        Assert.Equal(new TorrentEngineFileLimits(17, 23), budget.MainEngine);
+        Assert.Equal(new TorrentEngineFileLimits(4, 10), budget.TemporaryEngine);
     }
 
     [Fact]
@@ -36,9 +36,9 @@ public sealed class FileDescriptorBudgetTests
     {
         var budget = new FileDescriptorBudget(65_536);
 
-        Assert.Equal(new EngineDescriptorLimits(256, 800), budget.MainEngine);
+        Assert.Equal(new TorrentEngineFileLimits(256, 800), budget.MainEngine);
         Assert.Equal((256, 512, 32), (budget.TemporaryEngine.Files, budget.GossipConnections, budget.FolderWatchers));
     }
 
-    private static long Sum(EngineDescriptorLimits share) => share.Files + share.Connections;
+    private static long Sum(TorrentEngineFileLimits share) => share.Files + share.Connections;
 }

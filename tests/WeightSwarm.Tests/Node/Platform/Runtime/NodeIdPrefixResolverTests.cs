@@ -22,7 +22,7 @@ public sealed class NodeIdPrefixResolverTests
     [Fact]
     public void Find_AmbiguousPrefix_ListsDistinguishableCandidates()
     {
-        var error = Assert.Throws<ControlException>(() => Find(_one.ToString()[..10]));
+        var error = Assert.Throws<CommandException>(() => Find(_one.ToString()[..10]));
         Assert.Equal((CommandExitCode.Usage, "ambiguous"), (error.Exit, error.Code));
         var candidates = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
         Assert.Equal(new[] { _one, _similar }.Order(), candidates.Select(Find).Order());
@@ -33,7 +33,7 @@ public sealed class NodeIdPrefixResolverTests
     [InlineData(0, 10, "x")]
     public void Find_NearMatch_SuggestsNode(int start, int length, string added)
     {
-        var error = Assert.Throws<ControlException>(() => Find(_other.ToString()[start..length] + added));
+        var error = Assert.Throws<CommandException>(() => Find(_other.ToString()[start..length] + added));
         Assert.Equal((CommandExitCode.NotFound, "no-such-node"), (error.Exit, error.Code));
         Assert.Contains($"did you mean {_other.ShortId}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
     }
@@ -43,7 +43,7 @@ public sealed class NodeIdPrefixResolverTests
     [InlineData("zzzzzzzzzz")]
     public void Find_NoMatch_SuggestsListCommand(string text)
     {
-        var error = Assert.Throws<ControlException>(() => Find(text));
+        var error = Assert.Throws<CommandException>(() => Find(text));
         Assert.Equal("no-such-node", error.Code);
         Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
     }

@@ -19,7 +19,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void UnsetSettings_HaveDefaults()
     {
         var settings = NodeSettings.Read(DaemonConfigSources.Empty);
-        Assert.Empty(settings.Faults);
+        Assert.Empty(settings.Errors);
         Assert.Equal(6890, settings.Get<int>(SettingTable.GossipPort));
         Assert.Empty(settings.GetAll<string>(SettingTable.DhtNodes));
         Assert.Equal("default", $"{settings.GetValue(SettingTable.Listen).Place}");
@@ -38,7 +38,7 @@ public sealed class NodeSettingsTests : IDisposable
                 ["WEIGHTSWARM_LISTEN"] = "",
             },
             ("--gossip-port", "21")));
-        Assert.Empty(settings.Faults);
+        Assert.Empty(settings.Errors);
         Assert.Equal(("21", "--gossip-port"), GetValueAndSource(settings, SettingTable.GossipPort));
         Assert.Equal(("12", "WEIGHTSWARM_TORRENT_PORT"), GetValueAndSource(settings, SettingTable.TorrentPort));
         Assert.Equal(("3", $"{Path}:4"), GetValueAndSource(settings, SettingTable.HttpPort));
@@ -54,7 +54,7 @@ public sealed class NodeSettingsTests : IDisposable
     {
         var settings = NodeSettings.Read(DaemonConfigSources.Empty with { Environment = _ => text });
         Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
-        Assert.DoesNotContain(settings.Faults, fault => fault.Setting == SettingTable.LogLevel.Name);
+        Assert.DoesNotContain(settings.Errors, fault => fault.Setting == SettingTable.LogLevel.Name);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class NodeSettingsTests : IDisposable
                 $"under " +
                 "[[limits.schedule]]",
             ],
-            settings.Faults.Select(fault => $"{fault}"));
+            settings.Errors.Select(fault => $"{fault}"));
     }
 
     [Theory]
@@ -128,7 +128,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void InvalidLine_IsExplained(string line, string problem)
     {
         Write($"[limits]\n{line}\n");
-        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Faults);
+        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Errors);
         Assert.Contains(problem, fault.Problem, StringComparison.Ordinal);
         Assert.Equal(line.Contains('\n', StringComparison.Ordinal) ? 3 : 2, fault.Place.Line);
     }
@@ -140,7 +140,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void InvalidLine_IsShownWithoutThePasswordInItsUrl(string line)
     {
         Write($"[hub]\n{line}\n");
-        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Faults);
+        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Errors);
         Assert.Contains("http://me:***@proxy.example:3128", fault.Problem, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cret", fault.Value, StringComparison.Ordinal);
     }
@@ -165,16 +165,16 @@ public sealed class NodeSettingsTests : IDisposable
         File.WriteAllText(Path, "# für zu Hause\n[limits]\nupload = '5 MB/s'\n", Encoding.Latin1);
         Assert.Equal(5_000_000, ReadValid().Get<int>(SettingTable.Upload));
         File.WriteAllText(Path, "[limits]\nupload = '5 MB/s' # für zu Hause\n", Encoding.Latin1);
-        Assert.Contains("not valid UTF-8", Assert.Single(NodeSettings.Read(CreateInput([])).Faults).Problem,
+        Assert.Contains("not valid UTF-8", Assert.Single(NodeSettings.Read(CreateInput([])).Errors).Problem,
             StringComparison.Ordinal);
     }
 
     [Fact]
     public void MissingFile_IsAnErrorOnlyIfExplicit()
     {
-        Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(CreateInput([])).Faults).Problem,
+        Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(CreateInput([])).Errors).Problem,
             StringComparison.Ordinal);
-        Assert.Empty(NodeSettings.Read(CreateInput([]) with { IsExplicit = false }).Faults);
+        Assert.Empty(NodeSettings.Read(CreateInput([]) with { IsExplicit = false }).Errors);
     }
 
     [Theory]
@@ -213,7 +213,7 @@ public sealed class NodeSettingsTests : IDisposable
     private NodeSettings ReadValid()
     {
         var settings = NodeSettings.Read(CreateInput([]));
-        Assert.Empty(settings.Faults);
+        Assert.Empty(settings.Errors);
         return settings;
     }
 

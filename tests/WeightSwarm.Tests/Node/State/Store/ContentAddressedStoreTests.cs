@@ -23,7 +23,7 @@ public sealed class ContentAddressedStoreTests : IDisposable
         Assert.Equal(Hash256.Compute("manifest"u8), hash);
         Assert.Equal(hash, _store.Content.Put("manifest"u8));
         var read = _store.Content.Read(hash);
-        Assert.Equal(ContentReadOutcome.Found, read.Outcome);
+        Assert.Equal(StoredFileReadOutcome.Found, read.Outcome);
         Assert.Equal("manifest"u8.ToArray(), read.Bytes);
         Assert.Equal(8, _store.Content.GetSize(hash));
         Assert.Equal([hash], _store.Content.List());
@@ -34,14 +34,14 @@ public sealed class ContentAddressedStoreTests : IDisposable
     public void Put_EmptyContent_IsStored()
     {
         var hash = _store.Content.Put([]);
-        Assert.Equal(ContentReadOutcome.Found, _store.Content.Read(hash).Outcome);
+        Assert.Equal(StoredFileReadOutcome.Found, _store.Content.Read(hash).Outcome);
     }
 
     [Fact]
     public void Read_UnknownHash_IsAbsent()
     {
         var read = _store.Content.Read(Hash256.Compute("never stored"u8));
-        Assert.Equal((ContentReadOutcome.Absent, null), (read.Outcome, read.Bytes));
+        Assert.Equal((StoredFileReadOutcome.Absent, null), (read.Outcome, read.Bytes));
         Assert.Null(_store.Content.GetSize(Hash256.Compute("never stored"u8)));
     }
 
@@ -59,13 +59,13 @@ public sealed class ContentAddressedStoreTests : IDisposable
 
         var read = _store.Content.Read(hash);
 
-        Assert.Equal((ContentReadOutcome.Quarantined, null), (read.Outcome, read.Bytes));
+        Assert.Equal((StoredFileReadOutcome.Quarantined, null), (read.Outcome, read.Bytes));
         Assert.Contains(path, read.Detail, StringComparison.Ordinal);
         var quarantined = Assert.Single(Directory.GetFiles(_folder.At("quarantine")));
         Assert.Equal(bytes, File.ReadAllBytes(quarantined));
-        Assert.Equal(ContentReadOutcome.Absent, _store.Content.Read(hash).Outcome);
+        Assert.Equal(StoredFileReadOutcome.Absent, _store.Content.Read(hash).Outcome);
         _store.Content.Put("0123456789abcdef"u8);
-        Assert.Equal(ContentReadOutcome.Found, _store.Content.Read(hash).Outcome);
+        Assert.Equal(StoredFileReadOutcome.Found, _store.Content.Read(hash).Outcome);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class ContentAddressedStoreTests : IDisposable
         var hash = _store.Content.Put("good"u8);
         File.WriteAllText(_folder.At("content", $"{hash}"[..2], $"{hash}"), "bad!");
         _store.Content.Put("good"u8);
-        Assert.Equal(ContentReadOutcome.Found, _store.Content.Read(hash).Outcome);
+        Assert.Equal(StoredFileReadOutcome.Found, _store.Content.Read(hash).Outcome);
         Assert.Single(Directory.GetFiles(_folder.At("quarantine")));
     }
 
@@ -84,7 +84,7 @@ public sealed class ContentAddressedStoreTests : IDisposable
         var hash = Hash256.Compute("x"u8);
         Directory.CreateDirectory(_folder.At("content", $"{hash}"[..2], $"{hash}"));
         var read = _store.Content.Read(hash);
-        Assert.Equal(ContentReadOutcome.Unreadable, read.Outcome);
+        Assert.Equal(StoredFileReadOutcome.Unreadable, read.Outcome);
         Assert.NotEmpty(read.Detail);
         Assert.True(Directory.Exists(_folder.At("content", $"{hash}"[..2], $"{hash}")));
     }

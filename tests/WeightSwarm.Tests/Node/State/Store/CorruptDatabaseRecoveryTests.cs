@@ -48,7 +48,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
         using var store = StoreFiles.Open(_folder);
 
-        if (store.Rescue is not { } rescue)
+        if (store.LastRecovery is not { } rescue)
         {
             Assert.True(bytes < Page, $"losing the last {bytes} bytes should have triggered a rescue");
             return;
@@ -72,7 +72,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
         // Unless the entire file is lost, the small tables at its start are still readable.
         if (bytes != int.MaxValue) AssertOwnerStateKept(store);
-        if (store.Rescue is null) return;
+        if (store.LastRecovery is null) return;
         Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());
     }
@@ -88,7 +88,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         var last = Fill(withBackup: false, records: 3);
         DamageTail(isTruncated, pages * Page);
         using var store = StoreFiles.Open(_folder);
-        Assert.NotNull(store.Rescue);
+        Assert.NotNull(store.LastRecovery);
         Assert.Equal(_network, store.Membership.Get()?.Network);
         Assert.Equal(_donation, Assert.Single(store.Donations.List()));
         Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
@@ -115,7 +115,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
             using var store = StoreFiles.Open(folder);
             var context = $"seed {seed}, round {round}: {length} bytes at {at}";
             Assert.True(store.Sequence.Next(0) > last, context);
-            if (withBackup && store.Rescue is not null) AssertOwnerStateKept(store);
+            if (withBackup && store.LastRecovery is not null) AssertOwnerStateKept(store);
             Assert.True(store.Records.LoadAll().Count <= 500, context);
             _ = (store.Membership.Get(), store.Donations.List(), store.Models.List(), store.Peers.Load(10));
         }
@@ -149,7 +149,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         DamageTail(isTruncated: true, 10 * Page);
         File.WriteAllText(DatabasePath + ".copy", "no database either");
         using var store = StoreFiles.Open(_folder);
-        Assert.Null(store.Rescue!.CopyMs);
+        Assert.Null(store.LastRecovery!.CopyMs);
         AssertOwnerStateKept(store);
     }
 
@@ -164,7 +164,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
         using var after = StoreFiles.Open(crashed);
 
-        Assert.Equal(log, File.ReadAllBytes(after.Rescue!.Aside + "-wal"));
+        Assert.Equal(log, File.ReadAllBytes(after.LastRecovery!.Aside + "-wal"));
     }
 
     [Fact]
@@ -194,18 +194,18 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         {
             DamageTail(isTruncated: true, 2 * Page);
             using var store = StoreFiles.Open(_folder);
-            Assert.EndsWith($".damaged-{time}", store.Rescue!.Aside, StringComparison.Ordinal);
+            Assert.EndsWith($".damaged-{time}", store.LastRecovery!.Aside, StringComparison.Ordinal);
             AssertOwnerStateKept(store);
         }
         Assert.Equal(3, ListDamagedFiles().Count(path => char.IsDigit(path[^1])));
         using (var store = StoreFiles.Open(_folder))
         {
-            store.ClearRescue();
-            Assert.Null(store.Rescue);
+            store.ClearLastRecovery();
+            Assert.Null(store.LastRecovery);
         }
         Assert.Empty(ListDamagedFiles());
         using var later = StoreFiles.Open(_folder);
-        Assert.Null(later.Rescue);
+        Assert.Null(later.LastRecovery);
     }
 
     [Fact]

@@ -56,8 +56,8 @@ public sealed partial class DatabaseTests : IDisposable
         ]);
         using var store = StoreFiles.Open(_folder);
         Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
-        Assert.Empty(store.Notices.ListReceivers());
-        Assert.Equal(0, store.Notices.GetHistory("a@example.org").SentMs);
+        Assert.Empty(store.Notifications.ListRecipients());
+        Assert.Equal(0, store.Notifications.GetHistory("a@example.org").SentMs);
     }
 
     [Fact]

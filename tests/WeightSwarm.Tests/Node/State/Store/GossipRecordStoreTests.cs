@@ -63,7 +63,7 @@ public sealed class GossipRecordStoreTests : IDisposable
         var (a, b, c) = (CreateRecord("a", 3, "", 1, 1, ""), CreateRecord("a", 4, "", 1, 1, ""),
             CreateRecord("a", 3, "s", 1, 1, ""));
         store.Records.Upsert([a, b, c]);
-        store.Records.Delete([a.Register, CreateRecord("z", 1, "", 1, 1, "").Register]);
+        store.Records.Delete([a.Key, CreateRecord("z", 1, "", 1, 1, "").Key]);
         Assert.Equal(new[] { b, c }.Select(Format).Order(), store.Records.LoadAll().Select(Format).Order());
     }
 
@@ -81,7 +81,7 @@ public sealed class GossipRecordStoreTests : IDisposable
 
     private static string Format(StoredRecord record)
     {
-        var (author, kind, subject) = record.Register;
+        var (author, kind, subject) = record.Key;
         return $"{author} {kind} {Encoding.UTF8.GetString(subject.Span)} {record.Seq} {record.ExpiresMs} " +
             Encoding.UTF8.GetString(record.Envelope.Span);
     }

@@ -17,30 +17,30 @@ public sealed class ImportHashCacheTests : IDisposable
     public void Load_AfterReopening_ReturnsSavedFiles()
     {
         using (var store = StoreFiles.Open(_folder))
-            store.Ingest.Save(_key, [CreateFile("/m/b", 2), CreateFile("/m/a", 1)]);
+            store.ImportHashes.Save(_key, [CreateFile("/m/b", 2), CreateFile("/m/a", 1)]);
         using var reopened = StoreFiles.Open(_folder);
-        Assert.Equal(["/m/a", "/m/b"], reopened.Ingest.Load(_key).Select(file => file.Path));
-        Assert.Equivalent(CreateFile("/m/a", 1), reopened.Ingest.Load(_key)[0], strict: true);
+        Assert.Equal(["/m/a", "/m/b"], reopened.ImportHashes.Load(_key).Select(file => file.Path));
+        Assert.Equivalent(CreateFile("/m/a", 1), reopened.ImportHashes.Load(_key)[0], strict: true);
     }
 
     [Fact]
     public void Load_DifferentKey_ReturnsNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
+        store.ImportHashes.Save(_key, [CreateFile("/m/a", 1)]);
         ImportHashCacheKey[] others =
             [_key with { Torrent = "x" }, _key with { PieceLength = 2 << 20 }, _key with { Padded = false }];
-        Assert.All(others, other => Assert.Empty(store.Ingest.Load(other)));
-        Assert.Single(store.Ingest.Load(_key));
+        Assert.All(others, other => Assert.Empty(store.ImportHashes.Load(other)));
+        Assert.Single(store.ImportHashes.Load(_key));
     }
 
     [Fact]
     public void Save_SamePath_ReplacesEntry()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
-        store.Ingest.Save(_key, [CreateFile("/m/a", 9)]);
-        Assert.Equal(9, Assert.Single(store.Ingest.Load(_key)).Bytes);
+        store.ImportHashes.Save(_key, [CreateFile("/m/a", 1)]);
+        store.ImportHashes.Save(_key, [CreateFile("/m/a", 9)]);
+        Assert.Equal(9, Assert.Single(store.ImportHashes.Load(_key)).Bytes);
     }
 
     [Fact]
@@ -48,22 +48,22 @@ public sealed class ImportHashCacheTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         var other = _key with { Torrent = "other" };
-        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
-        store.Ingest.Save(other, [CreateFile("/m/a", 1)]);
-        store.Ingest.Delete(_key.Torrent);
-        Assert.Empty(store.Ingest.Load(_key));
-        Assert.Single(store.Ingest.Load(other));
+        store.ImportHashes.Save(_key, [CreateFile("/m/a", 1)]);
+        store.ImportHashes.Save(other, [CreateFile("/m/a", 1)]);
+        store.ImportHashes.Delete(_key.Torrent);
+        Assert.Empty(store.ImportHashes.Load(_key));
+        Assert.Single(store.ImportHashes.Load(other));
     }
 
     [Fact]
     public void Load_AfterAWeek_ReturnsNothing()
     {
         var start = StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
+        using (var store = StoreFiles.Open(_folder)) store.ImportHashes.Save(_key, [CreateFile("/m/a", 1)]);
         using (var soon = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs)))
-            Assert.Single(soon.Ingest.Load(_key));
+            Assert.Single(soon.ImportHashes.Load(_key));
         using var late = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs + 1));
-        Assert.Empty(late.Ingest.Load(_key));
+        Assert.Empty(late.ImportHashes.Load(_key));
     }
 
     private static CachedFileHashes CreateFile(string path, long bytes) => new(

@@ -46,7 +46,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
 
         store.Membership.Replace(new NetworkMembershipChange(TestRecords.Network));
         Assert.Equal(_creation.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());
-        Assert.Equal([1u, 2u], store.Records.LoadAll().Select(record => record.Register.Kind));
+        Assert.Equal([1u, 2u], store.Records.LoadAll().Select(record => record.Key.Kind));
     }
 
     [Fact]

@@ -64,7 +64,7 @@ public sealed class DonationAwayTests : IDisposable
         Directory.Delete(_disk.At("a"), recursive: true);
         Directory.CreateDirectory(_disk.At("a"));
         AssertAway(".weightswarm-donation", "is missing");
-        Assert.Equal(DonateOutcome.Away, _ledger.Donate(5 * Giga, _disk.At("a")).Outcome);
+        Assert.Equal(DonateOutcome.Unavailable, _ledger.Donate(5 * Giga, _disk.At("a")).Outcome);
         Assert.Empty(Directory.GetFileSystemEntries(_disk.At("a")));
         _ledger = CreateLedger();
         AssertAway("is missing");

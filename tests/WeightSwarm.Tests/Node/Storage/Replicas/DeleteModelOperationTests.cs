@@ -70,7 +70,7 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         Directory.Move(_rig.Donation.Path, _rig.At("away"));
         await _rig.TickAsync(60_000);
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        Assert.Equal([_rig.Key], _rig.Store.Models.Marks.List(ModelFolderFlag.Delete));
+        Assert.Equal([_rig.Key], _rig.Store.Models.Flags.List(ModelFolderFlag.Delete));
         Directory.Move(_rig.At("away"), _rig.Donation.Path);
         await _rig.TickAsync(60_000);
         AssertDeleted();
@@ -117,7 +117,7 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
     private void AssertBlocked(SliceDeletionReason reason)
     {
         _rig.AssertIntact();
-        Assert.Equal(new BlockedSliceDeletion(reason, SliceSet.All(2)), _rig.Loaded.BlockedRelease);
+        Assert.Equal(new BlockedSliceDeletion(reason, SliceSet.All(2)), _rig.Loaded.BlockedDeletion);
     }
 
     private void AssertDeleted()
@@ -125,6 +125,6 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         Assert.False(Directory.Exists(_rig.Key.Folder));
         Assert.Empty(_rig.Store.Models.List());
         Assert.Empty(_rig.Store.Entries.List());
-        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderFlag.Delete));
+        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderFlag.Delete));
     }
 }

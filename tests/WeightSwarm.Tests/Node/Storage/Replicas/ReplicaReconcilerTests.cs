@@ -108,10 +108,10 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     public void CutFiles_KeepTheirLayout_UnderAnotherSliceSize()
     {
         Directory.CreateDirectory(_rig.Key.Folder);
-        ModelDiskLayout.PinCut(_rig.Key.Folder, 4);
-        ModelDiskLayout.PinCut(_rig.Key.Folder, 2);
+        ModelDiskLayout.SaveSliceSize(_rig.Key.Folder, 4);
+        ModelDiskLayout.SaveSliceSize(_rig.Key.Folder, 2);
         var files = ModelDiskLayout.Open(_rig.Content with { Entry = Reslice(1) }, perSlice: true, _rig.Key.Folder);
-        Assert.Equal<ModelDiskFile>(ModelDiskLayout.Create(_rig.Content, perSlice: true).All, files.All);
+        Assert.Equal<StoredModelFile>(ModelDiskLayout.Create(_rig.Content, perSlice: true).All, files.All);
     }
 
     [Fact]
@@ -133,13 +133,13 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     {
         await _rig.RecordAsync();
         File.Delete(_rig.GetFilePath("b"));
-        _rig.Store.Models.Marks.Set(_rig.Key, ModelFolderFlag.Scan);
+        _rig.Store.Models.Flags.Set(_rig.Key, ModelFolderFlag.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
         await _rig.SetListingAsync(ModelCatalogueState.Local);
         await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
-        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderFlag.Scan));
+        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderFlag.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 

@@ -120,7 +120,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         await RecordAsync(held);
         var others = SliceSet.Create(Enumerable.Range(0, ScrubbedModel.Slices).Except(held));
         SliceEraser.Erase(
-            Content, ModelDiskLayout.CreateUncut(Content.Metainfo), Key.Folder, others, SliceSet.Create(held));
+            Content, ModelDiskLayout.CreateWhole(Content.Metainfo), Key.Folder, others, SliceSet.Create(held));
         await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
         await ResumeAsync();
     }

@@ -135,7 +135,7 @@ public sealed class ScrubLoopTests : IDisposable
         {
             if (++surveys != 5 || !reloads) return;
             var model = _holder.Models[0];
-            _holder.Models[0] = model with { Files = ModelDiskLayout.CreateUncut(model.Content.Metainfo) };
+            _holder.Models[0] = model with { Files = ModelDiskLayout.CreateWhole(model.Content.Metainfo) };
         };
         await RunAsync(30 * Hour);
         var checkedModels = 2 * _holder.Models.Count + (reloads ? 1 : 0);

@@ -35,7 +35,7 @@ internal static class ScrubbedModel
         Assert.Equal(Pieces, content.Metainfo.Pieces);
         return new StoredModelSnapshot(
             new LocalModelKey(content.Entry.ModelId, root), content, donation,
-            ModelDiskLayout.CreateUncut(content.Metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
+            ModelDiskLayout.CreateWhole(content.Metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }
 
     /// <summary>Returns the metadata of a model with these files. Its entry names no stored .torrent.</summary>

@@ -25,12 +25,12 @@ public sealed class UniformSliceRangeTests
         UniformSliceRange[] expected = [new(0, 2), new(2, 1), new(3, 1)];
         ModelSlicesOnNode[] holders =
         [
-            _whole with { Verified = third }, _whole with { Releasing = third }, _whole with { Away = third },
+            _whole with { Verified = third }, _whole with { Releasing = third }, _whole with { Unavailable = third },
             _whole with { Verified = SliceSet.Empty, Trash = third },
         ];
         var failed = _view.FailedAudits.Add(new ReplicaKey(_whole.Node, _model.Entry.ModelId, 2), 1);
         var smaller = _model.Entry with { SliceLeaves = [256, 256, 255, 256] };
-        var claim = new SliceFetchAnnouncement(TestRecords.Alice.Id, 2, 0, 0, 0, 0);
+        var claim = new FetchClaim(TestRecords.Alice.Id, 2, 0, 0, 0, 0);
 
         Assert.All(holders, h => Assert.Equal(expected, UniformSliceRange.Split(_model with { Holders = [h] }, _view)));
         Assert.Equal(expected, UniformSliceRange.Split(_model, _view with { FailedAudits = failed }));

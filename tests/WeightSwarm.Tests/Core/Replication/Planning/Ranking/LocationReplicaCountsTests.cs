@@ -215,14 +215,14 @@ public sealed class LocationReplicaCountsTests
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
         // Nodes 12 and 13 are outside the AS and two copies are needed, so this node has the second turn, delayed by
         // two passes.
-        var wait = step.DueInMs - TimingProfile.Drill.GetAcquireDelays(step.Urgency).ConfirmMs;
-        var minWait = TimingProfile.Drill.GetAcquireDelays(step.Urgency).StepMs + (2 * TimingProfile.Drill.PlanMs);
-        Assert.InRange(wait, minWait, minWait + TimingProfile.Drill.GetAcquireDelays(step.Urgency).StepMs);
+        var wait = step.DueInMs - TimingProfile.Drill.GetFetchDelays(step.Urgency).ConfirmMs;
+        var minWait = TimingProfile.Drill.GetFetchDelays(step.Urgency).StepMs + (2 * TimingProfile.Drill.PlanMs);
+        Assert.InRange(wait, minWait, minWait + TimingProfile.Drill.GetFetchDelays(step.Urgency).StepMs);
 
         var planner = new ReplicationPlanner();
         planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now);
         var later = new Instant(
-            SwarmFixture.NowMs + TimingProfile.Drill.GetAcquireDelays(step.Urgency).ConfirmMs, SwarmFixture.Now.UnixMs);
+            SwarmFixture.NowMs + TimingProfile.Drill.GetFetchDelays(step.Urgency).ConfirmMs, SwarmFixture.Now.UnixMs);
         const string reason = "number 3 in line because AS7 holds or is fetching 3 of 5 copies (limit per AS: 3): " +
             "starts if the nodes ahead do not";
         Assert.Equal(reason, planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), later).Steps[0].Reason);
@@ -237,7 +237,7 @@ public sealed class LocationReplicaCountsTests
         var first = GetOrder(swarm)[0];
         var step = Assert.Single(
             new ReplicationPlanner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
-        var waits = TimingProfile.Drill.GetAcquireDelays(step.Urgency);
+        var waits = TimingProfile.Drill.GetFetchDelays(step.Urgency);
         Assert.InRange(step.DueInMs, 0, waits.ConfirmMs + waits.StepMs - 1);
     }
 

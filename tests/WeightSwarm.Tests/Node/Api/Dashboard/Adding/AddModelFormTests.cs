@@ -32,7 +32,7 @@ public class AddModelFormTests
     [InlineData("https://huggingface.co.example.org/org/model")]
     [InlineData("https://huggingface.co@other.example.org/org/model")]
     public void PathsAndOtherServers_AreRefused(string model) =>
-        Assert.Equal("bad-name", Assert.Throws<ControlException>(
+        Assert.Equal("bad-name", Assert.Throws<CommandException>(
             () => AddModelForm.ToRequest(CreateForm(model), _hub)).Code);
 
     private static FormValues CreateForm(string model) =>

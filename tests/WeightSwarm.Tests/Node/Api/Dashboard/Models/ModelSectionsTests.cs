@@ -34,12 +34,12 @@ public sealed class ModelSectionsTests
                 Slice = part,
                 Copies = { new WhyCopy { NodeId = "a", Counted = part < 4000, Verified = part < 1000 } },
             });
-        var row = SliceStateRow.FromWhyReply(why, "a", isHere: false);
+        var row = ModelSliceStateBar.FromWhyReply(why, "a", isHere: false);
         Assert.Equal(
             [("checked", 0, 1000), ("unchecked", 1000, 3000), ("idle", 4000, 1000)],
             row.GetRuns(maxSeparate: 60).Select(run => (run.Kind, run.First, run.Count)));
         Assert.Equal("1000 parts audited, 3000 parts unaudited, 1000 parts not counted", row.Describe());
-        Assert.Equal("5000 parts not held", SliceStateRow.FromWhyReply(why, "b", isHere: false).Describe());
+        Assert.Equal("5000 parts not held", ModelSliceStateBar.FromWhyReply(why, "b", isHere: false).Describe());
     }
 
     [Theory]

@@ -128,7 +128,8 @@ public sealed class FileSafetyWarningTests : IDisposable
 
     private ModelInspectionResult Inspect() => ModelInspector.Inspect(ModelFolderScanner.Run(_folder.Root));
 
-    private void AssertLabels(string[] expected) => Assert.Equal(expected, Inspect().Facts.Hazards.AsEnumerable());
+    private void AssertLabels(string[] expected) =>
+        Assert.Equal(expected, Inspect().WeightMetadata.Hazards.AsEnumerable());
 
     private static byte[] Npy(string dtype, byte[] data)
     {

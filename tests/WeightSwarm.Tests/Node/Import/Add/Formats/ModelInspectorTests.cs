@@ -28,9 +28,10 @@ public sealed class ModelInspectorTests : IDisposable
         var facts = Inspect();
         Assert.Empty(facts.Errors);
         Assert.Empty(facts.Notes);
-        Assert.Equal((110, 2, 2, "LlamaForCausalLM"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
-            facts.Facts.ShardsExpected, facts.Facts.Architecture));
-        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal(
+            (110, 2, 2, "LlamaForCausalLM"), (facts.WeightMetadata.Parameters, facts.WeightMetadata.ShardsPresent,
+            facts.WeightMetadata.ShardsExpected, facts.WeightMetadata.Architecture));
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.WeightMetadata.Hazards.AsEnumerable());
     }
 
     [Fact]
@@ -38,7 +39,7 @@ public sealed class ModelInspectorTests : IDisposable
     {
         WriteFile("m.gguf", GgufWriter.Small(3, false));
         var facts = Inspect();
-        Assert.Equal((515, "llama"), (facts.Facts.Parameters, facts.Facts.Architecture));
+        Assert.Equal((515, "llama"), (facts.WeightMetadata.Parameters, facts.WeightMetadata.Architecture));
     }
 
     [Fact]
@@ -46,7 +47,7 @@ public sealed class ModelInspectorTests : IDisposable
     {
         var complete = WeightBytes.SmallSafetensors();
         WriteFile("d/model.safetensors", complete[..^1]);
-        var error = Assert.Throws<ControlException>(() => WeightFileValidator.Run(Scan(), force: false));
+        var error = Assert.Throws<CommandException>(() => WeightFileValidator.Run(Scan(), force: false));
         Assert.Equal((CommandExitCode.VerificationFailed, "broken-weights"), (error.Exit, error.Code));
         Assert.Contains(
             $"'d/model.safetensors', offset {complete.Length - 1}: the file is truncated", error.Message,
@@ -60,7 +61,7 @@ public sealed class ModelInspectorTests : IDisposable
         WriteFile("model.safetensors", WeightBytes.SmallSafetensors()[..^1]);
         WriteFile("other.safetensors", WeightBytes.SmallSafetensors());
         var facts = WeightFileValidator.Run(Scan(), force: true);
-        Assert.Equal((1, 2), (facts.Facts.BrokenFiles, facts.Facts.ShardsPresent));
+        Assert.Equal((1, 2), (facts.WeightMetadata.BrokenFiles, facts.WeightMetadata.ShardsPresent));
         Assert.Equal("model.safetensors", Assert.Single(facts.Errors).File);
     }
 
@@ -108,7 +109,7 @@ public sealed class ModelInspectorTests : IDisposable
         WriteFile("raw.bin", Encoding.UTF8.GetBytes("no pickle at all, but a vocabulary"));
         var facts = Inspect();
         Assert.Empty(facts.Errors);
-        Assert.Equal([ModelSafetyLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.ContainsPickle], facts.WeightMetadata.Hazards.AsEnumerable());
         Assert.Equal(["old.pt", "pytorch_model.bin"], facts.Hazards.Select(h => h.File));
     }
 
@@ -121,7 +122,8 @@ public sealed class ModelInspectorTests : IDisposable
             "model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
         var facts = Inspect();
         Assert.Equal(
-            [ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
+            [ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.DangerousPickle],
+            facts.WeightMetadata.Hazards.AsEnumerable());
         Assert.Contains(facts.Hazards, h => h.Reason == "contains the pickle m/data.pkl, and it imports os.system");
     }
 
@@ -129,7 +131,7 @@ public sealed class ModelInspectorTests : IDisposable
     public void Inspect_TextPickleInBinFile_IsDangerous()
     {
         WriteFile("pytorch_model.bin", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR", 0xFF, 0xFF));
-        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().Facts.Hazards);
+        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().WeightMetadata.Hazards);
     }
 
     [Fact]
@@ -138,7 +140,7 @@ public sealed class ModelInspectorTests : IDisposable
         var opcodes = new byte[(64 << 20) + 5];
         opcodes.AsSpan().Fill((byte)'N');
         WriteFile("raw.bin", opcodes);
-        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().Facts.Hazards);
+        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().WeightMetadata.Hazards);
     }
 
     [Fact]
@@ -186,7 +188,8 @@ public sealed class ModelInspectorTests : IDisposable
             facts.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsCode).Select(h => h.File)
                 .Order(StringComparer.Ordinal));
         Assert.Equal(
-            [ModelSafetyLabels.ContainsCode, ModelSafetyLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
+            [ModelSafetyLabels.ContainsCode, ModelSafetyLabels.ContainsPickle],
+            facts.WeightMetadata.Hazards.AsEnumerable());
     }
 
     [Fact]

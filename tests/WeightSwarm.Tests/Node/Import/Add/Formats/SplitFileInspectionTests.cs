@@ -22,9 +22,9 @@ public sealed class SplitFileInspectionTests : IDisposable
         WriteSplit(names);
         var facts = Inspect();
         Assert.Empty(facts.Errors);
-        Assert.Equal((515, 3, 3, "llama"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
-            facts.Facts.ShardsExpected, facts.Facts.Architecture));
-        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal((515, 3, 3, "llama"), (facts.WeightMetadata.Parameters, facts.WeightMetadata.ShardsPresent,
+            facts.WeightMetadata.ShardsExpected, facts.WeightMetadata.Architecture));
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.WeightMetadata.Hazards.AsEnumerable());
     }
 
     [Theory]
@@ -38,8 +38,8 @@ public sealed class SplitFileInspectionTests : IDisposable
         File.Delete(_folder.Path(missing));
         var facts = Inspect();
         Assert.Empty(facts.Errors);
-        Assert.Equal([missing], facts.Facts.Missing.AsEnumerable());
-        Assert.Equal((2, 3), (facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+        Assert.Equal([missing], facts.WeightMetadata.Missing.AsEnumerable());
+        Assert.Equal((2, 3), (facts.WeightMetadata.ShardsPresent, facts.WeightMetadata.ShardsExpected));
     }
 
     [Fact]

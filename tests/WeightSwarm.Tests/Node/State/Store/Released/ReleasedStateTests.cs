@@ -39,7 +39,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.NotEmpty(store.Records.LoadAll());
         Assert.Equal(4, store.Content.List().Count);
         Assert.All(store.Content.List(), hash =>
-            Assert.Equal(ContentReadOutcome.Found, store.Content.Read(hash).Outcome));
+            Assert.Equal(StoredFileReadOutcome.Found, store.Content.Read(hash).Outcome));
     }
 
     [Fact]

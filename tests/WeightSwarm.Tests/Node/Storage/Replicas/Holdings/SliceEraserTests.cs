@@ -18,7 +18,7 @@ public sealed class SliceEraserTests : IDisposable
 
     private ValidatedModelMetadata Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
-    private ModelDiskLayout Files => ModelDiskLayout.CreateUncut(_model.Metainfo);
+    private ModelDiskLayout Files => ModelDiskLayout.CreateWhole(_model.Metainfo);
 
     private string GetPath(int file) => Path.Combine(Root, _model.Metainfo.Name, _model.Metainfo.Files[file].Path);
 

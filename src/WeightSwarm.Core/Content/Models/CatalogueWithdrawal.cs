@@ -1,4 +1,0 @@
-namespace WeightSwarm.Core.Content.Models;
-
-/// <summary>A catalogue entry that withdraws a model, and whether the network's founder withdrew it.</summary>
-public sealed record CatalogueWithdrawal(Entry Entry, bool ByFounder);

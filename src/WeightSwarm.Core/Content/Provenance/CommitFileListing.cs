@@ -1,0 +1,65 @@
+namespace WeightSwarm.Core.Content.Provenance;
+
+/// <summary>Whether a commit has a file or folder at some path.</summary>
+public enum PresenceInCommit
+{
+    /// <summary>The available Git objects do not show whether the commit has the path.</summary>
+    Unknown,
+    /// <summary>The commit has the path.</summary>
+    Present,
+    /// <summary>The commit does not have the path.</summary>
+    Absent,
+}
+
+/// <summary>
+/// An immutable file listing of a Git commit, built from the tree objects in a <see cref="GitCommitProof"/>. It may be
+/// partial: it includes only the folders that lead to the model's files, but lists each of those completely.
+/// </summary>
+public sealed class CommitFileListing
+{
+    private readonly SortedDictionary<string, SortedDictionary<string, GitTreeEntry>?> _trees =
+        new(StringComparer.Ordinal);
+    private readonly string _root;
+
+    /// <param name="root">The id of the verified commit's root tree.</param>
+    /// <param name="trees">Untrusted tree objects. Their ids are recomputed.</param>
+    public CommitFileListing(string root, IEnumerable<ReadOnlyMemory<byte>> trees)
+    {
+        _root = root;
+        foreach (var tree in trees) _trees[GitObject.ComputeId("tree", tree.Span)] = GitTree.Parse(tree.Span);
+    }
+
+    /// <summary>Looks up a '/'-separated path. Symbolic links are not followed.</summary>
+    public PresenceInCommit GetState(string path)
+    {
+        var folder = _trees.GetValueOrDefault(_root);
+        foreach (var name in path.Split('/'))
+        {
+            if (folder is null) return PresenceInCommit.Unknown;
+            if (!folder.TryGetValue(name, out var item)) return PresenceInCommit.Absent;
+            folder = item.IsFile ? [] : item.IsFolder ? _trees.GetValueOrDefault(item.Id) : null;
+        }
+        return PresenceInCommit.Present;
+    }
+
+    /// <summary>Whether the commit provably has no files other than these.</summary>
+    public bool IsCoveredBy(IEnumerable<string> files)
+    {
+        var paths = new SortedSet<string>(files, StringComparer.Ordinal);
+        foreach (var file in paths.ToList())
+            for (var end = file.IndexOf('/', StringComparison.Ordinal); end >= 0; end = file.IndexOf('/', end + 1))
+                paths.Add(file[..end]);
+        // Only folders on the way to the files are entered, so trees that repeat each other cannot multiply the work.
+        var pending = new Stack<(string Prefix, string Id)>([("", _root)]);
+        while (pending.TryPop(out var next))
+        {
+            if (_trees.GetValueOrDefault(next.Id) is not { } folder) return false;
+            foreach (var (name, item) in folder)
+            {
+                if (!paths.Contains(next.Prefix + name)) return false;
+                if (item.IsFolder) pending.Push(($"{next.Prefix}{name}/", item.Id));
+            }
+        }
+        return true;
+    }
+}

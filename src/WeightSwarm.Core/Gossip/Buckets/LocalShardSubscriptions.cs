@@ -1,0 +1,160 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Tracks the catalogue shards that this node subscribes to. A shard is "watched" once its holding records have had
+/// time to arrive; only then does the node count and repair its models' replicas. In a small network the catalogue is
+/// not sharded, and the node watches all of it.
+/// </summary>
+internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRules rules, long startedMs)
+{
+    private readonly SortedDictionary<int, ShardSubscription> _buckets = [];
+    private long? _leftMs;
+    private bool _hasLeft;
+
+    private sealed class ShardSubscription(long sinceMs, bool reconciled)
+    {
+        public long SinceMs { get; } = sinceMs;
+        public long LastWantedMs { get; set; }
+        /// <summary>Whether the shard has been reconciled with another subscriber.</summary>
+        public bool IsReconciled { get; set; } = reconciled;
+        public bool Watched { get; set; } = reconciled;
+    }
+
+    public CatalogueShardingRules Rules => rules;
+
+    /// <summary>The catalogue shard that this node always subscribes to, derived from its id.</summary>
+    public int AssignedBucket { get; } = CatalogueShard.GetAssigned(self, rules.Bits);
+
+    /// <summary>Whether this node is in sharded mode, in which it follows only some shards of the catalogue.</summary>
+    public bool IsSharded { get; private set; }
+
+    /// <summary>
+    /// Whether the node's view is limited to some catalogue shards: it is in sharded mode or has only just left it.
+    /// </summary>
+    public bool IsActive => IsSharded || _leftMs is not null;
+
+    /// <summary>The catalogue shards that this node subscribes to in sharded mode, in ascending order.</summary>
+    public IReadOnlyCollection<int> Own => _buckets.Keys;
+
+    public bool Has(int bucket) => !IsSharded || _buckets.ContainsKey(bucket);
+
+    /// <summary>Whether a shard's records have had time to arrive, so that its replica counts are reliable.</summary>
+    public bool IsWatched(int bucket) =>
+        !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
+
+    /// <summary>The shards for which <see cref="IsWatched"/> is true; null for the whole catalogue.</summary>
+    public IReadOnlySet<int>? Watched =>
+        IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
+
+    /// <summary>
+    /// Whether to enter sharded mode, which a node always does above <see cref="CatalogueShardingRules.Above"/>
+    /// members. From <see cref="CatalogueShardingRules.Below"/> members, it also follows a sharded majority, unless it
+    /// has left sharded mode before.
+    /// </summary>
+    public bool ShouldShard(int members, int sharded) =>
+        !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
+
+    /// <summary>Whether the network has shrunk enough for this node to follow the whole catalogue again.</summary>
+    public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;
+
+    /// <summary>
+    /// Enters sharded mode and subscribes to the given shards, most important first. They are watched immediately if
+    /// this node already had their records.
+    /// </summary>
+    public void Shard(IEnumerable<int> wanted, TimingProfile timings, Instant now)
+    {
+        var knewAll = _leftMs is null && now.MonotonicMs - startedMs >= GetSettleMs(timings);
+        (IsSharded, _leftMs) = (true, null);
+        if (knewAll) _buckets.Clear();
+        Subscribe(wanted, knewAll, now);
+        foreach (var (bucket, subscription) in _buckets.ToList())
+            if (subscription.LastWantedMs != now.MonotonicMs)
+                _buckets.Remove(bucket);
+    }
+
+    /// <summary>
+    /// Leaves sharded mode. The other shards become watched once their records have had time to arrive.
+    /// </summary>
+    public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
+
+    /// <summary>
+    /// Subscribes to the catalogue shards that are wanted now and drops those that have long been unwanted. Returns
+    /// whether the subscriptions changed.
+    /// </summary>
+    public bool Renew(IEnumerable<int> wanted, TimingProfile timings, Instant now)
+    {
+        if (!IsSharded) return false;
+        var added = Subscribe(wanted, knows: false, now);
+        var dropped = _buckets.Where(s => now.MonotonicMs - s.Value.LastWantedMs >= GetRetentionMs(timings))
+            .Select(s => s.Key).ToList();
+        foreach (var bucket in dropped) _buckets.Remove(bucket);
+        return added || dropped.Count > 0;
+    }
+
+    /// <summary>Records that a shard has been fully reconciled with another subscriber.</summary>
+    public void MarkReconciled(int bucket)
+    {
+        if (_buckets.TryGetValue(bucket, out var subscription)) subscription.IsReconciled = true;
+    }
+
+    /// <summary>Marks shards as watched once their records have had time to arrive; true if any changed.</summary>
+    public bool UpdateWatched(TimingProfile timings, Instant now)
+    {
+        var changed = false;
+        if (_leftMs is { } left && now.MonotonicMs - left >= GetSettleMs(timings))
+        {
+            _leftMs = null;
+            _buckets.Clear();
+            changed = true;
+        }
+        foreach (var subscription in _buckets.Values)
+        {
+            if (subscription.Watched) continue;
+            var age = now.MonotonicMs - subscription.SinceMs;
+            // Without a peer to reconcile with, rely on what broadcast has delivered.
+            subscription.Watched =
+                age >= (subscription.IsReconciled ? GetSettleMs(timings) : GetSettleAloneMs(timings));
+            changed |= subscription.Watched;
+        }
+        return changed;
+    }
+
+    private bool Subscribe(IEnumerable<int> wanted, bool knows, Instant now)
+    {
+        var added = false;
+        foreach (var bucket in wanted.Prepend(AssignedBucket))
+        {
+            if (!_buckets.TryGetValue(bucket, out var subscription))
+            {
+                if (_buckets.Count >= CatalogueShard.MaxPerNode && !DropIdle(now)) continue;
+                _buckets.Add(bucket, subscription = new ShardSubscription(now.MonotonicMs, knows));
+                added = true;
+            }
+            subscription.LastWantedMs = now.MonotonicMs;
+        }
+        return added;
+    }
+
+    private bool DropIdle(Instant now)
+    {
+        var idle = _buckets.Where(s => s.Value.LastWantedMs < now.MonotonicMs).OrderBy(s => s.Value.LastWantedMs)
+            .Take(1).ToList();
+        return idle.Count > 0 && _buckets.Remove(idle[0].Key);
+    }
+
+    /// <summary>Returns the time allowed for a new shard's records to arrive: two reconciliation intervals.</summary>
+    private static long GetSettleMs(TimingProfile timings) => 2 * timings.ReconcileMs;
+
+    private static long GetSettleAloneMs(TimingProfile timings) => 6 * GetSettleMs(timings);
+
+    /// <summary>
+    /// Returns how long this node stays subscribed to a catalogue shard that it no longer needs (normally an hour). The
+    /// delay avoids subscribing and unsubscribing for every fetch.
+    /// </summary>
+    private static long GetRetentionMs(TimingProfile timings) => 12 * timings.ReconcileMs;
+}

@@ -1,0 +1,28 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>Looks up what one node stores in a model's list of holders, which is sorted by node id.</summary>
+internal static class ModelHolderLookup
+{
+    /// <summary>Whether the replica's node advertises it, on a volume that is available.</summary>
+    public static bool IsAdvertised(this SwarmView view, ReplicaKey copy) =>
+        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        holder.Verified.Contains(copy.Slice) && !holder.Unavailable.Contains(copy.Slice);
+
+    public static ModelSlicesOnNode? BinarySearch(this ImmutableArray<ModelSlicesOnNode> holders, NodeId node)
+    {
+        int low = 0, high = holders.Length - 1;
+        while (low <= high)
+        {
+            var middle = (low + high) / 2;
+            var order = holders[middle].Node.CompareTo(node);
+            if (order == 0) return holders[middle];
+            if (order < 0) low = middle + 1;
+            else high = middle - 1;
+        }
+        return null;
+    }
+}

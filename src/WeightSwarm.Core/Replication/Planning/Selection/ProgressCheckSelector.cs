@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Selects which other nodes must prove progress on the fetches they have announced. Only the first
+/// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
+/// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
+/// </summary>
+internal sealed class ProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
+{
+    /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
+    public const int Challengers = 3;
+
+    /// <summary>Maximum number of other nodes' fetches for which this node requests proof of progress.</summary>
+    public const int MaxChecks = 256;
+
+    private readonly List<FetchProgressCheck> _found = [];
+
+    public IReadOnlyList<FetchProgressCheck> Found => _found;
+
+    /// <summary>
+    /// Adds the fetch claims for one slice that need proof to <see cref="Found"/>. <paramref name="count"/> must be the
+    /// latest result of <paramref name="tally"/>, without this node's own claim. <paramref name="mayTake"/> returns
+    /// whether this node could store the slice.
+    /// </summary>
+    public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
+    {
+        var claims = tally.Model.Claims;
+        if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
+        var ttl =
+            nodes.Timings.GetFetchDelays(ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Recent))
+            .ClaimTtlMs;
+        bool? isNext = null;
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        {
+            var claim = claims[i];
+            if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
+            // A challenged claim stays selected, so that a later proof makes it count again.
+            if (claim.IsSuspect || IsDue(claim, tally, ttl) && (isNext ??= mayTake() && IsNext(tally, slice, count)))
+                _found.Add(new FetchProgressCheck(new ReplicaKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
+        }
+    }
+
+    private bool IsDue(FetchClaim claim, ModelReplicaCounter tally, long ttlMs)
+    {
+        if (nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
+        foreach (var (valid, _) in tally.ValidClaims)
+            if (valid.Node == claim.Node)
+                return true;
+        return false;
+    }
+
+    private bool IsNext(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
+    {
+        candidates.SelectGroup(tally.Model.Entry, slice);
+        var bytes = tally.Model.Entry.GetSliceBytes(slice);
+        var workers = candidates.FindWorkersAhead(tally, count, bytes);
+        // With a need that nobody covers, this node is about to fetch the slice whatever the claim is worth.
+        if (count.Need > 0 && workers.GetTimeoutFactor(count) == 0) return false;
+        // Workers do not take up the places, or a few dishonest ones could be each other's only challengers.
+        return candidates.Peek(bytes).Rank - workers.Count < Challengers;
+    }
+}

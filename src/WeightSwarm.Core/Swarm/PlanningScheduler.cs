@@ -1,0 +1,154 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Decides when to run the replication planner and advance replica deletions. A regular pass is skipped unless the
+/// network view, the local state or the time could change the plan. An event that may allow a new fetch triggers an
+/// extra pass as soon as <see cref="PlannerPassCost"/> allows.
+/// </summary>
+internal sealed class PlanningScheduler(SwarmComponents parts)
+{
+    private OutageCircuitBreaker? _breaker;
+    private int _seen;
+    private long? _seenMs;
+
+    // The inputs of the latest plan.
+    private bool _ownChanged = true, _wasQuiet, _wasDegraded, _couldFetch;
+    private SwarmView? _plannedView;
+    private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
+    private long _livenessSeen = -1;
+
+    private bool _hasNewSource;
+    private long _earliestPassMs = long.MinValue;
+
+    public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
+
+    private TimingProfile Timings => parts.Records.Timings;
+
+    /// <summary>Flags the plan as possibly stale if the input can affect model slices, fetches or space.</summary>
+    public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
+        or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
+        or CoreInput.BootstrapRequested or CoreInput.PeersRestored or CoreInput.AddressesDiscovered
+        or CoreInput.DialBackEnded
+        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.WantedModelsChanged
+        or CoreInput.TimedHashChallengeEnded or CoreInput.FetchProgressChallengeEnded
+        or CoreInput.DownloadOriginChecked);
+
+    /// <summary>Requests an extra pass if a record may add a model, or a source for a slice that had none.</summary>
+    public void OnRecord(Record record)
+    {
+        if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;
+        _hasNewSource = _plannedView?.Find(RecordBodyCodec.GetModel(record)) is { } model
+            ? record.Kind == RecordKind.Holding && LacksHolder(model) : record.Kind == RecordKind.Entry;
+    }
+
+    /// <summary>
+    /// Runs the replication planner if it is due and its result could have changed. Also advances the replica deletions
+    /// in progress.
+    /// </summary>
+    /// <returns>Whether there is a new plan.</returns>
+    public bool Update(Instant now)
+    {
+        // Liveness verdicts depend on which nodes this node monitors.
+        parts.Detector.SyncMembership();
+        _livenessSeen = parts.Liveness.Version;
+        var isDue = now.MonotonicMs >= GetPassDueMs(now) && MayDiffer(now);
+        if (isDue) Plan(parts.View.Get(), now);
+        if (isDue || parts.Releases.IsBusy) UpdateReleases(parts.View.Get(), isDue, now);
+        return isDue;
+    }
+
+    /// <summary>Returns the monotonic time at which the replication planner is next due to run.</summary>
+    public long GetNextDueMs(Instant now) =>
+        Math.Max(GetPassDueMs(now), MayDiffer(now) ? long.MinValue : _validUntilMs);
+
+    /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
+    public ReplicaDeletionConditions GetReleaseConditions(Instant now)
+    {
+        var clock = parts.Health.ExplainClockSuspect(now);
+        var monitors = parts.Detector.GetMonitors(parts.Self);
+        var reached = monitors.Count(parts.Gossip.HasSessionWith);
+        var health = parts.Replication.Health;
+        return new ReplicaDeletionConditions(
+            BlockedReason: parts.Health.IsRecovering(now) ? "just started: still discovering peers"
+                : parts.Replication.CircuitBreakerOpen ? "many nodes went offline together"
+                : health >= LocalNodeHealthScore.DegradedScore
+                    ? $"this node is overloaded or poorly connected (level {health} of 8)"
+                : parts.Clones.IsCloned(now) ? "another node is using this node's key"
+                : clock is not null ? $"deleting copies is suspended: {clock}"
+                : null,
+            ClockSuspect: clock is not null,
+            MonitorsUnreachable: 2 * reached < monitors.Count,
+            Neighbours: parts.Gossip.Peers.Count(p => p.Active));
+    }
+
+    private static bool LacksHolder(ModelReplicationSnapshot model) =>
+        !model.Holders.Any(holder => holder.Verified.Count == model.Entry.Slices)
+        && Enumerable.Range(0, model.Entry.Slices).Any(slice => !model.Holders.Any(h => h.Verified.Contains(slice)));
+
+    private long GetPassDueMs(Instant now)
+    {
+        var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
+            || _wasDegraded && !parts.Health.IsDegraded(now);
+        return mayStartFetch && parts.FetchGate.IsOpen(now)
+            ? Math.Min(_earliestPassMs, parts.Replication.PlanDueMs) : parts.Replication.PlanDueMs;
+    }
+
+    private bool MayDiffer(Instant now) =>
+        _ownChanged || parts.Replication.IsCloned != parts.Clones.IsCloned(now) ||
+        _version != parts.Views.Version || _plannedLiveness != _livenessSeen ||
+        _wasQuiet != parts.Health.IsRecovering(now) || _wasDegraded != parts.Health.IsDegraded(now) ||
+        _couldFetch != parts.FetchGate.IsOpen(now) || now.MonotonicMs >= _validUntilMs;
+
+    private void Plan(SwarmView view, Instant now)
+    {
+        UpdateBreaker(view, now);
+        parts.Replication.IsCloned = parts.Clones.IsCloned(now);
+        (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Health.IsRecovering(now), parts.Health.IsDegraded(now));
+        (_version, _plannedLiveness) = (view.Version, _livenessSeen);
+        (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
+        ReviewCache(view, now);
+        parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
+        _earliestPassMs = now.MonotonicMs + PlannerPassCost.GetMinGapMs(view, parts.Replication.Plan);
+        parts.Progress.SetClaimsToCheck(parts.Replication.Plan.ClaimChecks, now);
+    }
+
+    private void ReviewCache(SwarmView view, Instant now)
+    {
+        var spareBytes = parts.Replication.SpareCacheBytes;
+        // A degraded node promotes too: it may hear so few peers because the other holders are gone.
+        parts.Cache.Review(view, knowsNetwork: _couldFetch, now);
+        if (parts.Replication.SpareCacheBytes != spareBytes) parts.AdvertiseFreeSpace();
+    }
+
+    private void UpdateBreaker(SwarmView view, Instant now)
+    {
+        // The first reading seeds the average, so wait until this node has discovered the others.
+        if (parts.Health.IsQuiet(now)) return;
+        _breaker ??= new OutageCircuitBreaker(view.Policy.Timings);
+        // The previous reading applied for as long as passes were skipped.
+        if (_seenMs is { } at && now.MonotonicMs - at > Timings.PlanMs)
+            _breaker.Observe(_seen, 0, 0, now.Plus(-Timings.PlanMs));
+        var (reached, watched) = parts.Detector.CountResponding(now, Timings);
+        (_seen, _seenMs) = (OutageCircuitBreaker.CountRecentlySeen(view, now), now.MonotonicMs);
+        parts.Replication.CircuitBreakerOpen = _breaker.Observe(_seen, reached, watched, now);
+    }
+
+    private void UpdateReleases(SwarmView view, bool planned, Instant now)
+    {
+        var conditions = GetReleaseConditions(now);
+        if (planned) parts.Releases.Plan(view, conditions, now);
+        if (parts.Releases.IsBusy) parts.Releases.Update(view, conditions, planned, now);
+        if (planned)
+            _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.MayChange
+                ? now.MonotonicMs : ReplicationPlanExpiry.GetValidUntilMs(view, parts.Replication.Plan, now);
+    }
+}

@@ -1,0 +1,114 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Computes when the <see cref="SwarmCore"/> next needs a tick, so that idle ticks can be skipped.</summary>
+internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler plan, AuditCoordinator audits)
+{
+    /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
+    private enum TickUrgency
+    {
+        None,
+        /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
+        Recheck,
+        /// <summary>The due times are unknown until a tick has run.</summary>
+        Tick,
+    }
+
+    private long _nonGossipDueMs = long.MinValue;
+    private TickUrgency _need = TickUrgency.Tick, _recordNeed;
+    private int _streamsSeen;
+
+    /// <summary>Time (monotonic) at which the next tick is needed.</summary>
+    public long NextMs { get; private set; } = long.MinValue;
+
+    /// <summary>Recomputes <see cref="NextMs"/> and returns whether that time has come.</summary>
+    public bool IsDue(Instant now)
+    {
+        if (_nonGossipDueMs <= now.MonotonicMs && _need != TickUrgency.Tick)
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Detector.RefreshDueMs(parts.Records.Timings, now));
+        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == TickUrgency.None));
+        if (_need == TickUrgency.Recheck) _need = TickUrgency.None;
+        return NextMs <= now.MonotonicMs;
+    }
+
+    /// <summary>
+    /// Notes that a new record may make periodic work due sooner. Most records force a tick. For a peer's holding,
+    /// fetch claim or audit report, it is enough to recheck the due times.
+    /// </summary>
+    public void OnRecord(Record record)
+    {
+        var need = record.Author != parts.Self &&
+            record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim
+                ? TickUrgency.Recheck : TickUrgency.Tick;
+        if (need > _recordNeed) _recordNeed = need;
+    }
+
+    /// <summary>
+    /// Updates <see cref="NextMs"/> after an input. Most inputs may move it earlier. Routine frames such as pings can
+    /// only postpone timeouts, so they leave it alone unless they close a stream or bring a peer back online.
+    /// </summary>
+    public void OnInputHandled(CoreInput input, Instant now)
+    {
+        if (input is CoreInput.Tick)
+        {
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Detector.GetNextDueMs(parts.Records.Timings, now));
+            var due = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now));
+            NextMs = Math.Max(due, now.MonotonicMs + 1);
+            // No peer is reported down during the quiet period, so a tick must catch up when it ends.
+            _need = parts.Health.IsQuiet(now) ? TickUrgency.Tick : TickUrgency.None;
+        }
+        else if (GetNeed(input) is not TickUrgency.None and var need)
+        {
+            if (need > _need) _need = need;
+            NextMs = _nonGossipDueMs = now.MonotonicMs;
+        }
+        (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, TickUrgency.None);
+    }
+
+    public void RequestTick(Instant now) =>
+        (_need, NextMs, _nonGossipDueMs) = (TickUrgency.Tick, now.MonotonicMs, now.MonotonicMs);
+
+    private TickUrgency GetNeed(CoreInput input) =>
+        parts.Health.IsIsolated || plan.HasLivenessChanged || _streamsSeen != parts.Gossip.SessionCount ||
+        ReconcilesSoon(input) ? TickUrgency.Tick
+        : OnlyPostpones(input) ? TickUrgency.None
+        : input is CoreInput.FrameArrived { Frame.Push: not null } ? _recordNeed
+        : input is CoreInput.DialFailed ? TickUrgency.Recheck
+        : TickUrgency.Tick;
+
+    /// <summary>
+    /// Whether the input is a reconciliation message that may have made another reconciliation due soon. That happens
+    /// when one is deferred or runs out of rounds, or when either node is in sharded mode.
+    /// </summary>
+    private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
+        (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);
+
+    private static bool OnlyPostpones(CoreInput input) => input is CoreInput.BroadcastDue or CoreInput.FrameArrived
+    {
+        Frame.KindCase: V1.Frame.KindOneofCase.Ping or V1.Frame.KindOneofCase.Pong
+            or V1.Frame.KindOneofCase.Reconcile or V1.Frame.KindOneofCase.Want or V1.Frame.KindOneofCase.Graft
+            or V1.Frame.KindOneofCase.Prune or V1.Frame.KindOneofCase.IHave,
+    };
+
+    private long GetNonGossipDueMs(Instant now, long watchMs)
+    {
+        if (parts.Clones.MayBeCloned) return now.MonotonicMs;
+        var (timings, isQuiet) = (parts.Records.Timings, parts.Health.IsQuiet(now));
+        var due = Math.Min(parts.Records.NextExpiryMs, watchMs);
+        if (isQuiet) due = Math.Min(due, parts.Health.QuietUntilMs);
+        due = Math.Min(due, parts.Health.GetNextDueMs(now));
+        if (parts.Records.Charter is null) return due;
+        due = Math.Min(due, parts.Node.GetNextDueMs());
+        due = Math.Min(due, parts.Leases.GetNextDueMs());
+        due = Math.Min(due, parts.Buckets.NextDueMs);
+        due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Health.IsRecovering(now), now));
+        if (parts.Releases.IsBusy || parts.FetchGate.IsWaitingForPeers(now)) return now.MonotonicMs;
+        due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
+        due = Math.Min(due, parts.Progress.NextDueMs);
+        if (!isQuiet) due = Math.Min(due, audits.NextDueMs);
+        return Math.Min(due, plan.GetNextDueMs(now));
+    }
+}

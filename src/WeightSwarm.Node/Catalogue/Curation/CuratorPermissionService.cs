@@ -1,0 +1,118 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// The result of removing a curator (a key allowed to add models): how many of its catalogue entries the founder
+/// re-signed, and how many were dropped. Existing replicas of dropped entries stay where they are.
+/// </summary>
+internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped);
+
+/// <summary>
+/// Lets the network's founder add and remove curators (the nodes that may edit the catalogue). Every change publishes a
+/// new version of the network rules.
+/// </summary>
+internal sealed class CuratorPermissionService(
+    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
+{
+    /// <summary>
+    /// Makes a node, given by id or id prefix, a curator, or changes its permissions. It may catalogue models whose
+    /// names start with <paramref name="scope"/>, up to <paramref name="budgetBytes"/> in total, for the next
+    /// <paramref name="termMs"/>. Empty or 0 means no limit.
+    /// </summary>
+    /// <exception cref="CommandException">This node lacks the founder's key, or the node is unknown.</exception>
+    public async Task AddAsync(
+        string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
+    {
+        using var founder = keys.LoadFounder();
+        var key = await inbox.QueryNetworkAsync(
+            core => core.GetPublicKey(NodeIdPrefixResolver.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
+        var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
+        await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
+    }
+
+    private static Charter AddTo(Charter charter, Curator curator)
+    {
+        var others = charter.Curators.Where(c => c.Key != curator.Key).ToList();
+        if (others.Count >= RecordBodyCodec.MaxCurators)
+            throw new CommandException(
+                CommandExitCode.Refused, "too-many-curators",
+                $"the network already has {others.Count} curators, and the limit is {RecordBodyCodec.MaxCurators}: " +
+                "remove one with `weightswarm network curator remove NODE`");
+        return charter with { Curators = [.. others, curator] };
+    }
+
+    /// <summary>
+    /// Removes a curator, given by node id or id prefix. The founder re-signs the entries, including withdrawn ones,
+    /// that the curator added before <paramref name="sinceMs"/> (Unix milliseconds; 0 for all). Later ones are dropped.
+    /// </summary>
+    /// <exception cref="CommandException">This node lacks the founder's key, or the node is not a curator.</exception>
+    public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
+    {
+        using var founder = keys.LoadFounder();
+        var curator = await inbox.QueryAsync(core => FindCurator(GetCharter(core), node), cancellation);
+        return await RemoveAsync(founder, curator, sinceMs, cancellation);
+    }
+
+    /// <summary>
+    /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator. A curator whose term is
+    /// renewed during this call stays.
+    /// </summary>
+    internal async Task<CuratorRemovalResult> RemoveAsync(
+        CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
+    {
+        var (records, curation) = await inbox.QueryNetworkAsync(
+            core => (core.ListRecords(curator.Key), core.Curation), cancellation);
+        var (takenOver, dropped) = (0, 0);
+        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodyCodec.IsMisnamed(r))
+            .Select(RecordBodyCodec.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
+        {
+            if (CuratorRevocationPolicy.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
+            {
+                dropped++;
+                continue;
+            }
+            // The founder's signature would validate names outside the curator's scope.
+            kept = kept with { Aliases = kept.Aliases.LimitToScope(curator.Scope) };
+            await catalogue.WriteAsync(
+                founder, kept.ModelId, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }),
+                cancellation);
+            if (kept.Active) takenOver++;
+        }
+        await catalogue.ChangeCharterAsync(founder, charter => charter with
+        {
+            Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),
+        }, cancellation);
+        return new CuratorRemovalResult(takenOver, dropped);
+    }
+
+    /// <summary>
+    /// Builds the founder's replacement for a removed curator's entry. Returns null if the founder already has its own,
+    /// or if <paramref name="kept"/> is a withdrawal and another author still lists the model.
+    /// </summary>
+    private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
+    {
+        var entries = core.GetEntries(kept.Entry.ModelId);
+        if (entries.Any(e => e.Author == founder && !e.IsInherited)) return null;
+        // The founder's entry overrides those of the remaining curators, so it must not change what they catalogued.
+        var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
+            ? core.View?.Find(kept.Entry.ModelId) : null;
+        if (!kept.Entry.Active)
+            return shared is null ? RecordBodyCodec.CreateInheritedWithdrawal(kept.Entry, kept.Dates) : null;
+        return RecordBodyCodec.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
+    }
+
+    private static Charter GetCharter(SwarmCore? core) => core?.Charter ?? throw SwarmCoreWorkQueue.NoNetwork();
+
+    private static Curator FindCurator(Charter charter, string text)
+    {
+        var key = NodeIdPrefixResolver.Find(
+            text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
+        return charter.Curators.First(c => c.Key == key);
+    }
+}

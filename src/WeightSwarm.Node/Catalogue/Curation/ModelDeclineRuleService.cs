@@ -1,0 +1,100 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>Manages the owner's rules for which models this node will not store, and publishes every change.</summary>
+internal sealed class ModelDeclineRuleService(NodeStore store, NetworkMembershipService network, Clock clock)
+{
+    private static readonly string[] _hazards =
+    [
+        ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.DangerousPickle, ModelSafetyLabels.ContainsCode,
+        ModelSafetyLabels.Unknown, ModelSafetyLabels.SafeFormatsOnly,
+    ];
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The rules, ordered by number.</summary>
+    public IReadOnlyList<StoredDeclineRule> Rules => store.Declines.Load();
+
+    /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
+    /// <exception cref="CommandException">The rule is empty, can never match, or exceeds the limit on
+    /// rules.</exception>
+    public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new CommandException(
+        CommandExitCode.Refused, "too-many-rules",
+        $"there are already {Rules.Count} rules for declining models; the limit is {ModelDeclineRule.MaxRules} rules " +
+        $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");
+
+    /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
+    public int? TryDecline(ModelDeclineRule rule)
+    {
+        Check(rule);
+        lock (_lock)
+        {
+            var rules = store.Declines.Load();
+            if (rules.FirstOrDefault(stored => stored.Rule == rule) is { } existing) return existing.Number;
+            if (!DeclineRuleCodec.AreWithinLimits([.. rules.Select(stored => stored.Rule), rule])) return null;
+            var number = store.Declines.Add(rule, clock.Now.UnixMs);
+            network.RefreshDescription();
+            return number;
+        }
+    }
+
+    /// <summary>Removes a decline rule, so that the models it matched may be stored again.</summary>
+    /// <exception cref="CommandException">No rule has that number.</exception>
+    public void Accept(int number)
+    {
+        lock (_lock)
+        {
+            if (!store.Declines.Remove(number))
+                throw new CommandException(
+                    CommandExitCode.NotFound, "no-such-rule",
+                    $"there is no rule {number}; `weightswarm declined` lists them");
+            network.RefreshDescription();
+        }
+    }
+
+    private static void Check(ModelDeclineRule rule)
+    {
+        if (rule.IsEmpty)
+            throw CommandException.Usage("no-criterion",
+                "specify which models to decline with --licence, --larger-than, --name or --hazard");
+        CheckText("licence", rule.Licence, ModelDeclineRule.MaxLicenceLength);
+        CheckText("name", rule.Name, ModelDeclineRule.MaxNameLength);
+        CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
+        if (rule.LargerThan is < 0 or > 1L << 60)
+            throw CommandException.Usage(
+                "bad-size", $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
+        if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
+            throw CommandException.Usage("bad-name",
+                $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
+        if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
+            throw CommandException.Usage(
+                "bad-hazard", $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");
+        CheckLicence(rule.Licence);
+    }
+
+    /// <summary>Rejects a misspelt or compound licence. Patterns with wildcards are not checked.</summary>
+    private static void CheckLicence(string licence)
+    {
+        if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
+        var known = SpdxLicenceValidator.Check(licence);
+        if (known.Licence is null)
+            throw CommandException.Usage("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
+        if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
+            licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
+            throw CommandException.Usage(
+                "bad-licence", $"'{licence}' combines several licences: decline each one separately");
+    }
+
+    private static void CheckText(string option, string text, int maxLength)
+    {
+        if (text.Length > maxLength || text.Any(char.IsControl))
+            throw CommandException.Usage($"bad-{option}",
+                $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
+    }
+}

@@ -1,0 +1,95 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Shares part of a catalogued model: the model slices that lie entirely within local files. For example, the user may
+/// have only one of the model's quantisations, or lack its model card.
+/// </summary>
+internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store, StateFolder state)
+{
+    private const int MaxListed = 3;
+
+    /// <summary>
+    /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
+    /// cancelled, nothing is shared. <paramref name="path"/> is used only in error messages.
+    /// </summary>
+    /// <exception cref="CommandException">There is no complete slice, or a file does not match the
+    /// manifest.</exception>
+    public async Task<AddModelResult> AdoptAsync(
+        LocallyAvailableModelFiles coverage, string path, IProgress<FileHashProgress> progress, Action<string> phase,
+        CancellationToken cancellation)
+    {
+        var entry = coverage.Entry;
+        if (coverage.GetSlices().IsEmpty)
+            throw new CommandException(
+                CommandExitCode.Incomplete, "less-than-a-slice",
+                $"{entry.Model} is shared in {entry.Slices} parts, and the local files contain no complete part: " +
+                $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
+                "downloads the rest");
+        if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
+            throw new CommandException(
+                CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in a local donated folder");
+        var folder = ModelSymlinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
+            file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal));
+        try
+        {
+            phase("hashing");
+            var verified = await HashAsync(coverage, folder, progress, cancellation);
+            var slices = coverage.GetSlices(verified.Select(file => file.Path));
+            if (slices.IsEmpty)
+                throw new CommandException(
+                    CommandExitCode.VerificationFailed, "differs",
+                    $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
+                    $"{entry.Model}: download it again");
+            await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
+            return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
+        }
+        finally
+        {
+            if (!store.Models.List().Any(local => local.Key.Folder == folder))
+                ModelSymlinkFolders.Remove(state, folder);
+        }
+    }
+
+    private async Task<ImmutableArray<ScannedFile>> HashAsync(
+        LocallyAvailableModelFiles coverage, string folder, IProgress<FileHashProgress> progress,
+        CancellationToken cancellation)
+    {
+        var files = coverage.Files.Keys.Select(path => Path.Combine(folder, path))
+            .Select(path => (Path: path, Stamp: FileChangeStamp.Read(path))).Where(file => file.Stamp is not null)
+            .Select(file => new ScannedFile(Path.GetRelativePath(folder, file.Path), file.Path, file.Stamp!.Value));
+        var scan = new FolderScanResult(
+            FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
+                files, file => file.Path, file => file.Path, (_, file) => file)], []);
+        WriteInProgressCheck.CheckWriters(scan);
+        var torrent = coverage.Content.Metainfo.Name;
+        var hashed = await new ModelHasher().HashAsync(
+            scan, torrent, progress, ingest: store.ImportHashes, cancellation: cancellation);
+        if (hashed.Model is not { } model)
+            throw new CommandException(CommandExitCode.VerificationFailed, "changed", hashed.Reason);
+        store.ImportHashes.Delete(torrent);
+        var wanted = coverage.Content.Manifest.Files.ToDictionary(file => file.Path, file => file.Sha256);
+        var verified = model.Manifest.Files.Where(file => file.Sha256 == wanted[file.Path])
+            .Select(file => file.Path).ToHashSet();
+        return [.. scan.Files.Where(file => verified.Contains(file.Path))];
+    }
+
+    private static string FormatNote(LocallyAvailableModelFiles coverage, SliceSet slices)
+    {
+        var missing = coverage.Content.Manifest.Files.Where(
+            file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))
+            .Select(file => file.Path).ToList();
+        var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
+        return $"{slices.Count} of the model's {coverage.Entry.Slices} parts are shared; this node lacks "
+            + string.Join(", ", missing.Take(MaxListed)) + more;
+    }
+}

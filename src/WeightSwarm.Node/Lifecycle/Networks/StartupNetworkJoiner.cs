@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>
+/// At startup, joins the network whose invite is set in an environment variable. Never leaves a network, and does not
+/// rejoin one that the user has left. No member needs to be online, because the node keeps trying to connect.
+/// </summary>
+internal sealed partial class StartupNetworkJoiner(
+    NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmCoreWorkQueue inbox,
+    ILogger<StartupNetworkJoiner> log)
+    : IHostedService, IDiagnosticSource
+{
+    private readonly InviteEnvironmentVariables _variables = new(settings.Input.Environment);
+    private volatile UnusedInvite? _unused;
+
+    /// <summary>
+    /// An invite that was configured but not used: the reason, and the invite's network if it could be parsed.
+    /// </summary>
+    private sealed record UnusedInvite(Diagnostic Problem, NetworkId? Network);
+
+    private NetworkId? Current => store.Membership.Get()?.Network;
+
+    /// <exception cref="DaemonSetupException">The variables are invalid, and the node has no network.</exception>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (_variables.Source is not { } source) return;
+        if (_variables.Read(out var problem) is not { } invite) Reject(source, problem);
+        else if (Current != invite.Network && store.Membership.IsConfigured(invite.Network)) LogLeft(source);
+        else if (Current is { } current && current != invite.Network)
+            Report(
+                $"{source} is an invite to another network, so this node has stayed in its own",
+                "To switch networks and keep all files, run `weightswarm network join INVITE`; to stay, remove the " +
+                "variable",
+                invite.Network);
+        else await JoinAsync(source, invite, cancellationToken);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(
+            _unused is { } unused && (unused.Network is null || unused.Network != Current) ? [unused.Problem] : []);
+
+    private async Task JoinAsync(string source, NetworkInvite invite, CancellationToken cancellation)
+    {
+        try
+        {
+            var (changed, targets) = await membership.JoinAsync(
+                invite.ToString(), _variables.Addresses, leaveCurrent: false, offer: null, cancellation);
+            store.Membership.SetConfigured(invite.Network);
+            if (changed) LogJoined(source);
+            // A newer invite to the same network may have new addresses.
+            else inbox.Post(new CoreInput.BootstrapRequested(targets.Addresses));
+        }
+        catch (CommandException e) when (e.Code == "bad-address")
+        {
+            Reject(InviteEnvironmentVariables.JoinAt, e.Message);
+        }
+    }
+
+    private void Reject(string variable, string problem)
+    {
+        // A member must keep serving its copies, for example after the invite's file was deleted.
+        if (Current is null) throw new DaemonSetupException($"{variable} cannot be used: {problem}");
+        Report(
+            $"{variable} cannot be used: {problem}",
+            "This node is still in its network. Correct or remove the variable, and start the daemon again", null);
+    }
+
+    private void Report(string text, string remedy, NetworkId? network)
+    {
+        _unused = new UnusedInvite(new Diagnostic(DiagnosticKinds.InviteNotUsed, "", text, remedy), network);
+        LogUnused(_unused.Problem);
+    }
+
+    [LoggerMessage(2220, LogLevel.Information,
+        "Joined a network with the invite in {Variable}; trying its members until one answers")]
+    private partial void LogJoined(string variable);
+
+    [LoggerMessage(2221, LogLevel.Information,
+        "Ignoring {Variable}, because this node has left that network; rejoin with `weightswarm network join INVITE`")]
+    private partial void LogLeft(string variable);
+
+    [LoggerMessage(2222, LogLevel.Warning, "{Problem}")]
+    private partial void LogUnused(Diagnostic problem);
+}

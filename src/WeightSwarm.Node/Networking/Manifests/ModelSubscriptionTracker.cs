@@ -1,0 +1,43 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>
+/// Tracks the models that callers currently need. In a very large network, a node learns who stores a model only if it
+/// subscribes to that model.
+/// </summary>
+internal sealed class ModelSubscriptionTracker(SwarmCoreWorkQueue inbox)
+{
+    private readonly Lock _lock = new();
+    private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;
+
+    /// <summary>Makes this node track who stores a model, until the result is disposed of.</summary>
+    public IDisposable Subscribe(Hash256 model)
+    {
+        AdjustCount(model, 1);
+        return new Subscription(this, model);
+    }
+
+    private void AdjustCount(Hash256 model, int delta)
+    {
+        lock (_lock)
+        {
+            var count = _wanted.GetValueOrDefault(model) + delta;
+            _wanted = count > 0 ? _wanted.SetItem(model, count) : _wanted.Remove(model);
+            inbox.Post(new CoreInput.WantedModelsChanged([.. _wanted.Keys]));
+        }
+    }
+
+    private sealed class Subscription(ModelSubscriptionTracker tracker, Hash256 model) : IDisposable
+    {
+        private bool _isDisposed;
+
+        public void Dispose()
+        {
+            if (_isDisposed) return;
+            _isDisposed = true;
+            tracker.AdjustCount(model, -1);
+        }
+    }
+}

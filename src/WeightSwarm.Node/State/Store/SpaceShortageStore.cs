@@ -1,0 +1,16 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Stores how long each donated folder's volume has had less free space than is reserved for the owner. Thread-safe.
+/// </summary>
+internal sealed class SpaceShortageStore(Database database)
+{
+    private const string Prefix = "short_for_ms:";
+
+    /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is none.</summary>
+    public long Get(Guid donation) => database.Read(session => session.GetMeta(Prefix + donation)) ?? 0;
+
+    /// <summary>Saves the shortage's duration; 0 ends the shortage.</summary>
+    public void Save(Guid donation, long ms) =>
+        database.Write(session => session.SetMeta(Prefix + donation, ms == 0 ? null : ms));
+}

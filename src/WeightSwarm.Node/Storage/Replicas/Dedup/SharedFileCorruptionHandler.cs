@@ -1,0 +1,70 @@
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Dedup;
+
+/// <summary>
+/// Updates the state of every model that shares a hard-linked file when that file is found corrupt or is repaired.
+/// </summary>
+internal sealed class SharedFileCorruptionHandler(
+    IdenticalFileFinder identical, StoredSliceTracker holdings, ModelTorrentManager torrents)
+{
+    /// <summary>
+    /// Handles corruption in a file that other models share through hard links: stops advertising their affected
+    /// slices, and marks those for re-verification.
+    /// </summary>
+    public void OnCorruptionFound(LocalReplica replica, SliceVerificationResult finding)
+    {
+        var metainfo = replica.Content.Metainfo;
+        var byFile = finding.Bad.ToLookup(bad => bad.Path, StringComparer.Ordinal);
+        foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, finding.Slice)
+            .Where(file => byFile.Contains(file.Layout.Path)))
+            foreach (var other in identical.FindHardLinks(file))
+                foreach (var bad in byFile[file.Layout.Path])
+                {
+                    var offset = (bad.Piece - file.Layout.FirstPiece) * metainfo.PieceLength;
+                    foreach (var slice in other.GetSlices(offset, metainfo.GetPieceBytes(bad.Piece))
+                        .Where(other.IsAssignedHere))
+                        MarkSuspect(other.Replica, slice, bad.Detail);
+                }
+    }
+
+    /// <summary>
+    /// Whether this corruption was already found through another model's hard link to the file. A bad block must count
+    /// against its disk only once.
+    /// </summary>
+    public static bool IsKnown(LocalReplica replica, SliceVerificationResult finding) =>
+        replica.SuspectViaSharedFile.Contains(finding.Slice) && finding.Bad.All(
+            bad => new DeduplicationCandidateFile(
+                replica, replica.GetFolder(finding.Slice), replica.Content.Metainfo.GetFileIndex(bad.Piece))
+                .Stat() is { Links: > 1 });
+
+    /// <summary>
+    /// Call once a slice is stored, which may have repaired a file that other models share. Those models' pending
+    /// repairs of the file become re-verifications, since no peer may have their slices.
+    /// </summary>
+    public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    {
+        foreach (var other in DeduplicationCandidateFile.ListForSlice(replica, slice)
+            .SelectMany(identical.FindHardLinks))
+        {
+            var waiting = other.Slices.Where(other.Replica.Repairing.Contains).Where(other.Replica.Fetching.Contains)
+                .Where(other.IsAssignedHere)
+                .ToList();
+            foreach (var each in waiting)
+            {
+                other.Replica.SetState(each, SliceState.Suspect);
+                other.Replica.SuspectViaSharedFile.Add(each);
+            }
+            if (waiting.Count > 0) await torrents.PrioritiseAsync(other.Replica, stopping);
+        }
+    }
+
+    private void MarkSuspect(LocalReplica replica, int slice, string reason)
+    {
+        if (replica[slice] != SliceState.Held) return;
+        holdings.MarkSuspect(replica, slice, reason);
+        replica.SuspectViaSharedFile.Add(slice);
+    }
+}

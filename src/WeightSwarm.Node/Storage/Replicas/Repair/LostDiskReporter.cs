@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// When a disk has been missing for longer than the network's grace period, reports its slices as lost, so that the
+/// planner can fetch them to this node's other disks. The old files are reused if the disk returns.
+/// </summary>
+internal sealed class LostDiskReporter(
+    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
+{
+    /// <summary>Reports only the slices that a peer can supply and that fit in the free donated space.</summary>
+    public async Task UpdateAsync(
+        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
+    {
+        var freeBytes = donations.Sum(status => status.AvailableBytes);
+        foreach (var key in table.Unavailable.Values.SelectMany(folders => folders).Select(folder => folder.Key))
+        {
+            if (freeBytes <= 0 || holdings.GetUnavailable(key.Model).IsEmpty || store.Models.Find(key) is not { } local
+                || store.Entries.Get(key.Model) is not { } entry) continue;
+            var (sinceMs, unobtainable) = await inbox.QueryAsync(
+                core => (
+                    core?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == core.Self)?.UnavailableSinceMs
+                        ?? 0,
+                    ModelSourceFinder.GetSlicesNotHeldByPeers(core, entry)),
+                stopping);
+            if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
+            var slices = SliceSet.Create(local.Verified.Slices.Intersect(holdings.GetUnavailable(key.Model).Slices)
+                .Except(unobtainable.Slices).TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
+            if (slices.IsEmpty) continue;
+            holdings.MarkLost(key.Model, slices);
+            store.Models.ForgetSlices(key, slices);
+        }
+    }
+}

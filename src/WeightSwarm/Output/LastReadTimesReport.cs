@@ -1,0 +1,44 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints when stored models were last read from disk, for <c>show</c> and <c>status</c>.</summary>
+internal static class LastReadTimesReport
+{
+    private const int MaxShown = 10;
+
+    public static void WriteFields(Utf8JsonWriter json, IReadOnlyCollection<ModelReadInfo> reads)
+    {
+        json.WriteTime("oldest_read_at", FindOldest(reads)?.ReadMs ?? 0);
+        json.WriteObjects("reads", reads, (item, read) =>
+        {
+            item.WriteString("name", read.Name);
+            item.WriteString("revision", read.Revision);
+            item.WriteString("info_hash_v2", read.InfoHashV2);
+            item.WriteNumber("slices", read.Slices);
+            item.WriteNumber("slices_doubted", read.SlicesDoubted);
+            item.WriteTime("last_read_at", read.ReadMs);
+        });
+    }
+
+    /// <summary>Writes one line per model, least recently read first.</summary>
+    public static void WriteText(TextOutput text, IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
+    {
+        foreach (var read in reads.OrderBy(read => read.ReadMs).Take(MaxShown))
+            text.Field("Last read", $"{read.Name}@{DisplayFormatter.Abbreviate(read.Revision)}: {Format(read, now)}");
+        if (reads.Count > MaxShown)
+            text.Field("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, all read more recently " +
+                "than these");
+    }
+
+    /// <summary>Formats when a model was last read ("3 days ago") and how many parts may be damaged.</summary>
+    public static string Format(ModelReadInfo read, DateTimeOffset now)
+    {
+        var suspect = read.SlicesDoubted == 0 ? ""
+            : $"; {Plural.Format(read.SlicesDoubted, "part")} suspect, being re-verified and repaired";
+        return DisplayFormatter.FormatAge(read.ReadMs, now) + suspect;
+    }
+
+    private static ModelReadInfo? FindOldest(IEnumerable<ModelReadInfo> reads) =>
+        reads.Where(read => read.ReadMs > 0).MinBy(read => read.ReadMs);
+}
