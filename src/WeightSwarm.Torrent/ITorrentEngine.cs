@@ -72,12 +72,6 @@ public interface ITorrentEngine : IAsyncDisposable
     /// verified pieces may not be in the files.</exception>
     Task FlushAsync(string key, CancellationToken cancellation);
 
-    /// <summary>
-    /// Rehashes all files. Raises <see cref="PieceVerified"/> again for every intact piece, then
-    /// <see cref="TorrentChecked"/>. Also restarts a torrent that a file error stopped.
-    /// </summary>
-    Task RecheckAsync(string key, CancellationToken cancellation);
-
     /// <summary>Reopens the sockets after an address change, and renews the port mappings if needed.</summary>
     Task ListenAgainAsync(CancellationToken cancellation);
 
@@ -302,7 +296,7 @@ internal sealed record TorrentFinished(string Key) : TorrentEvent(Key);
 
 /// <summary>
 /// A file read or write failed, and the torrent has stopped. It requests nothing, and after a failed read it also
-/// serves nothing. <see cref="ITorrentEngine.RecheckAsync"/> restarts it. <c>Message</c> comes from the system, and
+/// serves nothing. To restart it, remove it and add it again. <c>Message</c> comes from the system, and
 /// <c>NoSpace</c> means ENOSPC or EDQUOT.
 /// </summary>
 public sealed record TorrentFileError(string Key, string File, string Message, bool NoSpace) : TorrentEvent(Key)

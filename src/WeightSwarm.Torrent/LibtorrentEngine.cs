@@ -192,10 +192,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     /// <inheritdoc />
-    public Task RecheckAsync(string key, CancellationToken cancellation) =>
-        RunAsync(() => _torrents.GetRequired(key).RecheckAsync(cancellation), cancellation).Unwrap();
-
-    /// <inheritdoc />
     public Task ListenAgainAsync(CancellationToken cancellation) => RunAsync(() =>
     {
         _binder?.Update();

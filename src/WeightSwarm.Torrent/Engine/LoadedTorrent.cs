@@ -104,25 +104,6 @@ internal sealed class LoadedTorrent
         return Removed.Task;
     }
 
-    public void Recheck()
-    {
-        StartCheck();
-        Native.Recheck(ReadOnly);
-    }
-
-    /// <summary>Starts a full recheck of the files, after which every verified piece is reported again.</summary>
-    public void StartCheck()
-    {
-        lock (_lock)
-        {
-            _checking = true;
-            _isFrozen = false;
-            _finishedWhileChecking = false;
-            _error = "";
-            Array.Clear(_reported);
-        }
-    }
-
     /// <summary>
     /// Ends a check. Returns the verified pieces to report, and whether <see cref="TorrentFinished"/> was deferred.
     /// </summary>

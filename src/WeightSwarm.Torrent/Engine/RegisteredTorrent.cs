@@ -253,26 +253,6 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <exception cref="TorrentEngineException">The torrent cannot be loaded.</exception>
-    public async Task RecheckAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Task unloaded;
-            lock (_lock)
-            {
-                if (_unloading is null)
-                {
-                    (EnsureLoaded(requester: null) ?? throw new TorrentEngineException($"Cannot load torrent {Key}."))
-                        .Recheck();
-                    return;
-                }
-                unloaded = _unloaded;
-            }
-            await unloaded.WaitAsync(cancellation).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>
     /// Announces the torrent in the DHT if it is loaded. Returns false if it is unloaded and so must be announced by
     /// <see cref="IdleTorrentAnnouncer"/>.

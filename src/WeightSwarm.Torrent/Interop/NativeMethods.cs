@@ -159,9 +159,5 @@ internal static unsafe partial class NativeMethods
     public static partial int ws_torrent_stop(LibtorrentSessionHandle session, ulong tag, NativeError* error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_recheck(
-        LibtorrentSessionHandle session, ulong tag, int readOnly, NativeError* error);
-
-    [LibraryImport(Library)]
     public static partial int ws_torrent_flush(LibtorrentSessionHandle session, ulong tag, NativeError* error);
 }

@@ -167,13 +167,6 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         Check(NativeMethods.ws_torrent_stop(session, tag, &error), &error, "stop a torrent");
     }
 
-    public void Recheck(bool readOnly)
-    {
-        NativeError error;
-        var result = NativeMethods.ws_torrent_recheck(session, tag, readOnly ? 1 : 0, &error);
-        Check(result, &error, "recheck a torrent");
-    }
-
     public void Flush()
     {
         NativeError error;

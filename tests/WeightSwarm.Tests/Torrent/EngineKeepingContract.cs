@@ -9,32 +9,15 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     where TMaker : ITestEngineFactory, new()
 {
     [Fact]
-    public async Task Recheck_ByteChanged_DropsThatPieceAndAnnouncesTheRestAgain()
-    {
-        var engine = await StartSeederAsync();
-        var before = engine.Events.Count;
-        Torrent.Corrupt(Folder.Make("seeder"), 6);
-
-        await engine.Engine.RecheckAsync(Torrent.Key, default);
-        await engine.WaitForAsync("a second check",
-            events => events.Skip(before).OfType<TorrentChecked>().Any() ? engine : null);
-
-        var again = engine.Events.Skip(before).TakeWhile(static e => e is not TorrentChecked)
-            .OfType<PieceVerified>().Select(static piece => piece.Piece);
-        Assert.Equal(Enumerable.Range(0, Torrent.Pieces).Where(static piece => piece != 6), again.Order());
-        Assert.False((await engine.Engine.GetPiecesAsync(Torrent.Key, default))![6]);
-    }
-
-    [Fact]
-    public async Task Recheck_ByteChanged_IsRepairedFromAPeer()
+    public async Task AddAgain_ByteChanged_IsRepairedFromAPeer()
     {
         var seeder = await StartSeederAsync();
         Torrent.WriteTo(Folder.Make("hurt"));
         var damaged = await StartAsync();
         await damaged.AddAndCheckAsync(Spec("hurt"));
         Torrent.Corrupt(Folder.Make("hurt"), 6);
-        await damaged.Engine.RecheckAsync(Torrent.Key, default);
-        await WaitForSecondCheckAsync(damaged);
+        await damaged.Engine.RemoveAsync(Torrent.Key, default);
+        await damaged.AddAndCheckAsync(Spec("hurt"));
 
         await damaged.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await damaged.WaitForAsync("second verification of piece 6",
@@ -123,8 +106,6 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
         await engine.Engine.ConnectPeerAsync(key, seeder.Address, default);
-        await engine.Engine.RecheckAsync(key, default);
-        await WaitForSecondCheckAsync(engine);
         await engine.Engine.FlushAsync(key, default);
 
         Assert.Equal(before, TempFolder.Snapshot(folder));
@@ -186,7 +167,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Recheck_AfterAFileError_StartsTheTorrentAgain()
+    public async Task AddAgain_AfterAFileError_StartsTheTorrent()
     {
         var seeder = await StartSeederAsync();
         await seeder.Engine.FlushAsync(Torrent.Key, default);
@@ -197,8 +178,8 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         await seeder.WaitForAsync<TorrentFileError>("a file error");
         Torrent.WriteTo(Folder.Make("seeder"));
 
-        await seeder.Engine.RecheckAsync(Torrent.Key, default);
-        await WaitForSecondCheckAsync(seeder);
+        await seeder.Engine.RemoveAsync(Torrent.Key, default);
+        await seeder.AddAndCheckAsync(Spec("seeder") with { ReadOnly = true });
         await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
 
@@ -217,7 +198,6 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
             () => engine.SetPieceDeadlineAsync(key, 0, TimeSpan.Zero, default),
             () => engine.ConnectPeerAsync(key, new(System.Net.IPAddress.Loopback, 1), default),
             () => engine.FlushAsync(key, default),
-            () => engine.RecheckAsync(key, default),
         ];
 
         foreach (var call in calls)
@@ -269,9 +249,6 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
 
         Assert.NotEmpty(Directory.GetFiles(Folder.Make("leecher"), "*", SearchOption.AllDirectories));
     }
-
-    private static async Task WaitForSecondCheckAsync(EngineProbe probe) => await probe.WaitForAsync(
-        "a second check", events => events.OfType<TorrentChecked>().Count() == 2 ? probe : null);
 
     private void AssertOnDisk(string folder, int piece)
     {

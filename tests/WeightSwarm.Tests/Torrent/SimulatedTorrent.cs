@@ -48,14 +48,6 @@ internal sealed class SimulatedTorrent
         EndCheck();
     }
 
-    public void Recheck()
-    {
-        Error = "";
-        _announced.Clear();
-        HashAll();
-        EndCheck();
-    }
-
     /// <summary>Returns the pieces to request, most urgent first.</summary>
     public IEnumerable<int> GetMissingPieces() => ReadOnly || Error.Length > 0
         ? []

@@ -92,12 +92,6 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task FlushAsync(string key, CancellationToken cancellation) => Run(() => FindRunning(key));
 
-    public Task RecheckAsync(string key, CancellationToken cancellation) => Run(() =>
-    {
-        Find(key).Recheck();
-        return true;
-    });
-
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) => Run(() =>
     {

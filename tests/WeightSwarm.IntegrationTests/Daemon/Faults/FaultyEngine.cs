@@ -114,8 +114,6 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         return pieces is not null && key == faults.Checking ? new bool[pieces.Length] : pieces;
     }
 
-    public Task RecheckAsync(string key, CancellationToken cancellation) => engine.RecheckAsync(key, cancellation);
-
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) =>
         engine.SetLimitsAsync(uploadBytesPerSecond, downloadBytesPerSecond, cancellation);

@@ -39,15 +39,12 @@ public sealed class LoadedTorrentTests
     }
 
     [Fact]
-    public void StartCheck_AfterAnError_ClearsItAndAnnouncesAgain()
+    public void Stop_Twice_KeepsTheFirstError()
     {
         _torrent.EndCheck([true, true, true, true]);
         Assert.True(_torrent.Stop("the disk is gone"));
         Assert.False(_torrent.Stop("the disk is still gone"));
 
-        _torrent.StartCheck();
-
-        Assert.Equal("", _torrent.Error);
-        Assert.Equal([0], _torrent.EndCheck([true, false, false, false]).Pieces);
+        Assert.Equal("the disk is gone", _torrent.Error);
     }
 }
