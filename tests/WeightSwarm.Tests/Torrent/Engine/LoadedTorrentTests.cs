@@ -39,12 +39,12 @@ public sealed class LoadedTorrentTests
     }
 
     [Fact]
-    public void Stop_Twice_KeepsTheFirstError()
+    public void Stop_Twice_IsReportedOnceAndKeepsTheLatestError()
     {
         _torrent.EndCheck([true, true, true, true]);
         Assert.True(_torrent.Stop("the disk is gone"));
         Assert.False(_torrent.Stop("the disk is still gone"));
 
-        Assert.Equal("the disk is gone", _torrent.Error);
+        Assert.Equal("the disk is still gone", _torrent.Error);
     }
 }
