@@ -66,7 +66,8 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
                 _quantisationDepth = reader.CurrentDepth;
             return;
         }
-        if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == _quantisationDepth)
+        // The value ends with the object, or immediately if it is not an object, such as null.
+        if (reader.TokenType != JsonTokenType.StartObject && reader.CurrentDepth == _quantisationDepth)
             _quantisationDepth = 0;
         var current = Quantisation;
         if (reader.CurrentDepth is 1 or 2 && _field == "expert_dtype" && reader.TokenType == JsonTokenType.String)

@@ -42,4 +42,14 @@ public class QuantisationConfigTests
             Assert.Equal(expected, parser.Quantisation.CountParameters(name, dtype, 100));
         }
     }
+
+    [Theory]
+    [InlineData("""{"quantization_config":null,"bits":8,"text_config":{"quantization_config":{"bits":4}}}""", 4)]
+    [InlineData("""{"quantization_config":null,"vision_config":{"bits":8}}""", 0)]
+    public void Parse_NullConfig_IgnoresTheFieldsAfterIt(string text, int bits)
+    {
+        var parser = ParserFeeder.Run(new ModelConfigParser("config.json"), Encoding.UTF8.GetBytes(text), 9);
+
+        Assert.Equal(bits, parser.Quantisation.Bits);
+    }
 }
