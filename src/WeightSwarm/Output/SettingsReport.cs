@@ -9,7 +9,7 @@ internal static class SettingsReport
         "config", json => WriteFields(json, reply, isRunning), text =>
         {
             text.Line($"Configuration file: {FormatFile(reply)}");
-            if (!isRunning) text.Line("No daemon is running; these are the settings it would start with.");
+            if (!isRunning) text.Line("These are the settings that a daemon would start with, not a running daemon's.");
             text.Line();
             var table = new Table("SETTING", "VALUE", "FROM");
             foreach (var setting in reply.Settings)
