@@ -110,7 +110,8 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
         else if (_field == TensorField.Dtype) OnDtype(ref reader, at);
         else if (_field is TensorField.Shape or TensorField.Offsets
             && token is not (JsonTokenType.StartArray or JsonTokenType.EndArray))
-            Fail(at, $"'{(_field == TensorField.Shape ? "shape" : "data_offsets")}' of '{_tensor.Name}' is not an array");
+            Fail(at,
+                $"'{(_field == TensorField.Shape ? "shape" : "data_offsets")}' of '{_tensor.Name}' is not an array");
     }
 
     private void OnFieldName(ref Utf8JsonReader reader, long at)

@@ -65,7 +65,7 @@ public sealed class ConfigTests : IDisposable
         var path = Write("[limits]\nupload = '3 MB/s'\n");
         var result = await CliRun.ExecuteAsync("--state", _folder, "config", "show", "--config", path);
         Assert.Equal(0, result.Code);
-        Assert.Contains("the settings it would start with", result.Out, StringComparison.Ordinal);
+        Assert.Contains("the settings that a daemon would start with", result.Out, StringComparison.Ordinal);
         Assert.Matches($@"limits\.upload +3 MB/s +{path}:2", result.Out);
         Assert.Matches(@"network\.gossip-port +6890 +default", result.Out);
     }
