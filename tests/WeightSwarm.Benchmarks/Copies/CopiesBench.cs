@@ -9,9 +9,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Copies;
 
 /// <summary>
-/// Times a model's way from one folder to three machines: with three daemons that have just started and use the default
-/// timers and part size, and with three plain libtorrent clients. Both times include hashing the folder. Target: at
-/// most 1.25 times libtorrent's time plus 30 s.
+/// Times copying a model from one folder to three machines: with three daemons that have just started and use the
+/// default timers and slice size, and with three plain libtorrent clients. Both times include hashing the folder.
+/// Target: at most 1.25 times libtorrent's time plus 30 s.
 /// </summary>
 internal static class CopiesBench
 {

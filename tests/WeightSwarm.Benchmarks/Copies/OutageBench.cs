@@ -87,7 +87,7 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
 
     private async Task KillThirdAsync(int seed)
     {
-        // The founder is always among them, because it has the original of every model.
+        // The founder is always killed, because it has the original of every model.
         var others = _live.Keys.Skip(1).ToArray();
         new Random(seed).Shuffle(others);
         foreach (var site in others.Take(_live.Count / 3 - 1).Append(0))
@@ -125,7 +125,7 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
 
     private static bool IsWhole(ModelInfo model) => model.SlicesHeld == model.Slices;
 
-    /// <summary>Returns each running daemon's own account of each model.</summary>
+    /// <summary>Returns the models that each running daemon lists, with the slices that it holds.</summary>
     private List<ModelInfo> ListHoldings() =>
         [.. _live.Values.SelectMany(daemon => daemon.Control.List(new ListRequest()).Models)];
 

@@ -40,7 +40,7 @@ internal static class RelayBench
 
         await using var relay = await DaemonProcess.StartInNamespaceAsync(
             internet.AddServer(RelaySite), GetState(RelaySite), "--relay-rate", "unlimited");
-        // It is reachable, and would otherwise share the relaying.
+        // The directly reachable holder must not act as a second relay.
         var noRelay = Path.Combine(scratch.Work, "no-relay.toml");
         await File.WriteAllTextAsync(noRelay, "[relay]\nenabled = false\n");
         await using var direct = await DaemonProcess.StartInNamespaceAsync(

@@ -142,7 +142,7 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
         table.Add($"{size}: models served, of {node.Models.Count}", "", ours.Served, theirs.Served, "all");
     }
 
-    /// <summary>An empty node fetches one part of each large file, and then rests.</summary>
+    /// <summary>An empty node fetches one slice of each large file, and then stays idle.</summary>
     private async Task MeasurePartsAsync()
     {
         await using var source = CreateNode("parts-source");

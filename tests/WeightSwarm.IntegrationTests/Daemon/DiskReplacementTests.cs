@@ -78,7 +78,7 @@ public sealed class DiskReplacementTests
         await AssertRestoresAsync(swarm);
         await swarm[1].AskAsync("resume");
 
-        // One disk's absence leaves the other's parts served.
+        // One disk's absence leaves the other's slices served.
         Directory.Move(swarm.GetDonation(1), swarm.At("drawer"));
         await swarm[1].WaitForLogAsync("has become unavailable");
         await WaitForDonationAsync(swarm, swarm.At("other"), held => held == Slices - 2);
@@ -106,7 +106,7 @@ public sealed class DiskReplacementTests
     public async Task RolledBackDisk_IsNoticed_EvenIfTheSnapshotIsFromTheSameRun()
     {
         await using var swarm = await StartAsync(quota: "5MiB", held: 2);
-        // A snapshot is atomic, and a copy is not.
+        // Freeze the daemon, so that the copy is as consistent as a snapshot.
         await swarm[1].SignalAsync("STOP");
         await CopyAsync(swarm.GetDonation(1), swarm.At("snapshot"), "--sparse=auto");
         await swarm[1].SignalAsync("CONT");

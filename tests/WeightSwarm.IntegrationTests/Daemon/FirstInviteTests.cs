@@ -4,7 +4,7 @@ using static WeightSwarm.IntegrationTests.Daemon.Support.NatSites;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Friends find each other without the DHT, and each home is a location of its own.</summary>
+/// <summary>Nodes find each other without the DHT, and each home counts as a separate failure domain.</summary>
 public sealed class FirstInviteTests
 {
     private const string Name = "nas.example.org";

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Networks with too little space, or too few nodes, for the copies that they want.</summary>
+/// <summary>Networks with too little space, or too few nodes, to meet their replica target.</summary>
 public sealed partial class FullNetworkTests
 {
     private const string Old = "org/old", New = "org/new";

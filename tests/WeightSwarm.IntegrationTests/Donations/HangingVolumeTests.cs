@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>A volume that hangs or returns stale handles is marked as away, with no other effect.</summary>
+/// <summary>A volume that hangs or returns stale handles is marked as unavailable, with no other effect.</summary>
 public sealed class HangingVolumeTests
 {
     private const string Model = "org/model";

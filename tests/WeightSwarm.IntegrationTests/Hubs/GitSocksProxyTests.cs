@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>The git of a bound daemon connects through the daemon.</summary>
+/// <summary>When a daemon is bound to a network interface, git connects through the daemon's SOCKS proxy.</summary>
 public sealed class GitSocksProxyTests
 {
     [Fact]

@@ -45,7 +45,7 @@ public sealed class ReadThroughCacheTests
         File.WriteAllBytes(path, new byte[original.Length]);
         File.SetLastWriteTimeUtc(path, modified);
 
-        // This either fails, or passes through the one free slice by evicting what it has already sent.
+        // The read either fails, or reuses the one free slice of space by evicting what it has already sent.
         await Record.ExceptionAsync(() => _client.GetByteArrayAsync(GetUrl(swarm, "b")));
 
         Assert.DoesNotContain("org/a: evicted", swarm[1].Log);

@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Years;
 
 namespace WeightSwarm.IntegrationTests.Notices;
 
-/// <summary><c>acknowledge single-copy</c> silences having one copy, and nothing else.</summary>
+/// <summary><c>acknowledge single-copy</c> silences only the warning about having one copy.</summary>
 public sealed class SingleCopyTests
 {
     private const string Model = "org/model";

@@ -47,7 +47,7 @@ public sealed class DaemonRemedyTests
         foreach (var step in new[] { "network show", " donations", " limits", "sudo rm " })
             await rig.RunAsync(problem.FindCommand(step));
 
-        // Without waiting, because the daemon would later delete the file by itself.
+        // Check immediately, because the daemon would later delete the file by itself.
         Assert.DoesNotContain(problem.Name, await rig.Swarm.GetProblemsAsync(0));
         await rig.AssertResolvedAsync(problem);
     }

@@ -67,7 +67,7 @@ public sealed class ModelRemedyTests
     {
         await using var rig = await RemedyRig.StartWithDiskAsync();
         rig.State = rig.Swarm[0].State;
-        // In one step, so that the remedy is not that for a partly deleted folder.
+        // Move the folder atomically, because a partly deleted folder has a different remedy.
         Directory.Move(rig.Shared, rig.Swarm.At("bin"));
         var problem = await rig.WaitForAsync("folder-changed");
 
@@ -119,7 +119,10 @@ public sealed class ModelRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    /// <summary>Flips a bit like bit rot: on tmpfs, writing to a mapped page that was read changes no time.</summary>
+    /// <summary>
+    /// Flips a bit and keeps the file's timestamps, like bit rot. On tmpfs, writing to a mapped page that was read
+    /// first does not update them.
+    /// </summary>
     private static void FlipSilently(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

@@ -133,7 +133,7 @@ internal static class PlannerScenarios
         figures["verdicts against the liar"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder == liar));
         figures["copies to spare"] = CountSurplus(sampler.Last, Copies);
 
-        // Those that another node distrusts, and those that are no longer reported falsely.
+        // A lost replica counts as detected once another node distrusts it or its holder stops reporting it.
         async Task<HashSet<(int Holder, int Slice)>> FindDetectedAsync() =>
         [
             .. lies.Where(lie => !sampler.Last.FalseReports.Contains(lie)),

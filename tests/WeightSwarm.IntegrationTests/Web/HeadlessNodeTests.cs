@@ -99,7 +99,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await tab.ExpectAsync("Pin it");
         Assert.Empty(await ListAsync(swarm[0], "declined", "rules"));
 
-        // A page from when there were other copies has no check box.
+        // Simulate a page loaded while other copies still existed, which has no check box.
         await tab.PressAsync("Remove…");
         await tab.Page.GetByRole(AriaRole.Checkbox).EvaluateAsync("box => box.remove()");
         await tab.PressAsync("Delete now");

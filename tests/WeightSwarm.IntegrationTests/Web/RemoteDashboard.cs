@@ -72,7 +72,7 @@ internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certi
     /// <summary>The headers of every request.</summary>
     public Dictionary<string, string> Headers { get; } = new() { ["Origin"] = url };
 
-    /// <summary>The session's path, which is put before every other; empty before signing in.</summary>
+    /// <summary>The session's path, which prefixes every request path; empty before signing in.</summary>
     public string Scope { get; private set; } = "";
 
     public static async Task<Socket> ConnectAsync(string source, int port, CancellationToken cancellation = default)

@@ -43,7 +43,7 @@ internal sealed class DaemonPolicy : RepairPolicy
     private sealed class NodeState
     {
         public ReplicationPlanner Planner { get; set; } = new();
-        /// <summary>The models that it is near the front for.</summary>
+        /// <summary>The models for which this node ranks near the front, and therefore plans.</summary>
         public SortedSet<int> Near { get; } = [];
         /// <summary>The models of which it may hold only a part.</summary>
         public SortedSet<int> Partial { get; } = [];
@@ -124,7 +124,7 @@ internal sealed class DaemonPolicy : RepairPolicy
     public override void OnDay()
     {
         _releases.OnDay();
-        // Changes to other nodes' copies may have made a partial holder a keeper.
+        // Changes to other nodes' copies may mean that a partial holder should now complete its copy.
         foreach (var node in World.Nodes.Where(node => node.On && GetState(node).Partial.Count > 0))
             Wake(node, World.NowMs);
     }
@@ -162,7 +162,9 @@ internal sealed class DaemonPolicy : RepairPolicy
         World.Schedule(ms, ChurnEventKind.Evaluate, model);
     }
 
-    /// <summary>Updates which nodes plan for a model, and wakes those that have something new to see.</summary>
+    /// <summary>
+    /// Updates which nodes plan for a model. Wakes those that are new, or all if the model's deficits have worsened.
+    /// </summary>
     private void Review(ChurnModel model)
     {
         var state = _models[model.Number];

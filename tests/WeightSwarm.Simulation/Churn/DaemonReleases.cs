@@ -4,8 +4,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// Trims as the daemon does: once a day, each node that has been up for a week asks Core whether the slices that have
-/// been above their target for as long are its to trim.
+/// Trims as the daemon does. Once a day, each node that has been up for a week asks Core which slices it should trim,
+/// of those that have been above their target for a week.
 /// </summary>
 internal sealed class DaemonReleases(ChurnWorld world, ChurnViews views) : ChurnReleases(world)
 {

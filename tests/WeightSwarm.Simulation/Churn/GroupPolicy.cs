@@ -38,7 +38,7 @@ internal sealed class GroupPolicy : RepairPolicy
     /// <summary>Maximum number of candidates per deficit. Lower-ranked nodes would wait more than an hour.</summary>
     private const int MaxCandidates = 64;
 
-    /// <summary>Number of able candidates to keep beyond the number of replicas needed.</summary>
+    /// <summary>Number of candidates with claim budget left to keep, beyond the number of replicas needed.</summary>
     private const int SpareCandidates = 4;
 
     private readonly SortedDictionary<int, OpenDeficit> _open = [];

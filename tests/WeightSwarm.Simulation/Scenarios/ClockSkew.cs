@@ -60,7 +60,7 @@ internal sealed class ClockSkew : Scenario
         figures["ms until the mended clock is heard"] =
             world.RunUntil("the corrected node is accepted", 11 * Minute, Second,
             () => world.Live.All(n => n.Core.Nodes.ContainsKey(bad.Id)));
-        // Its records from the future cost it its links. Until that penalty decays it gets no broadcasts, and its view
+        // Peers unlinked it for its future-dated records. Until that penalty decays it gets no broadcasts, and its view
         // equals the others' only by chance.
         figures["ms until it is a neighbour again"] = world.RunUntil(
             "the corrected node has a neighbour", 11 * Minute, Second, () => bad.Core.Peers.Any(peer => peer.Active));

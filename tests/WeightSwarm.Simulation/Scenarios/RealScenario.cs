@@ -72,7 +72,7 @@ internal abstract class RealScenario : Scenario
         }
     }
 
-    /// <summary>L4: no claim or release intent outlives its lease.</summary>
+    /// <summary>Checks that no claim or release intent outlives its lease (failure label L4).</summary>
     private static void AssertNoExpiredLeases(SimNode node)
     {
         foreach (var record in node.Core.Records)

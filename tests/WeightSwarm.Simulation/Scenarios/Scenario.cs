@@ -58,11 +58,11 @@ internal abstract class Scenario
         foreach (var node in world.Nodes.Where(n => !except.Contains(n.Number))) node.Disk.QuotaBytes = bytes;
     }
 
-    /// <summary>L1: waits until all running nodes have the same records.</summary>
+    /// <summary>Waits until all running nodes have the same records.</summary>
     protected static long WaitForEqualViews(SimWorld world, long withinMs) =>
         world.RunUntil("views equal", withinMs, world.TickMs, world.ViewsEqual, world.DescribeViewDifferences);
 
-    /// <summary>L2: waits until every slice has the given number of replicas.</summary>
+    /// <summary>Waits until every slice has the given number of replicas.</summary>
     protected static long WaitForCopies(SimWorld world, int copies, long withinMs) => world.RunUntil(
         $"{copies} copies of every slice", withinMs, world.FetchStepMs, () => world.GetMinCopies() >= copies,
         () => world.DescribeCopies() + "\n  " + string.Join(

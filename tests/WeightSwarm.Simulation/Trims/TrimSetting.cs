@@ -10,7 +10,8 @@ internal enum TrimRule
     /// <summary>The product's release rule.</summary>
     Ticketed,
     /// <summary>
-    /// The product's rule without the holder's own ticket in responses: only what the theorem assumes.
+    /// The product's rule without the holder's own ticket in responses: only what the theorem in
+    /// docs/internals/releases.md assumes.
     /// </summary>
     TicketedByGossipAlone,
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Simulation.World;
 /// <summary>Queries about the state of the world, for use in scenarios.</summary>
 internal static class Checks
 {
-    /// <summary>Whether all running nodes have the same records (L1).</summary>
+    /// <summary>Whether all running nodes have the same records.</summary>
     public static bool ViewsEqual(this SimWorld world) => world.Live.Select(HashRecords).Distinct().Count() <= 1;
 
     /// <summary>Describes how the nodes' record sets differ.</summary>

@@ -7,13 +7,13 @@ namespace WeightSwarm.Simulation.World;
 
 /// <summary>
 /// Observes every disk and accepted record, and fails the run at the first broken invariant. There is no sampling: each
-/// invariant is checked at exactly the events that could break it. <list type="bullet"> <item>I1 and I2, on every
-/// release: no slice is lost and the replica target is still met (<see cref="Releases.Release"/>).</item> <item>I3, on
-/// every holding that a node signs or renews: each slice is intact and not suspect. A slice damaged by a fault is
-/// exempt until its node detects that.</item> <item>I4, on every accepted record: no register is rolled back, and no
-/// record is expired or from another network.</item> <item>I5, on every frame (size), disk or fetch change (bytes,
-/// fetches) and non-idle tick (streams).</item> <item>I6, on every fetch and release: by construction, a node acts only
-/// on its own core's outputs.</item> </list>
+/// invariant is checked at exactly the events that could break it. Failure messages start with these labels: <list
+/// type="bullet"> <item>I1 and I2, on every release: no slice is lost and the replica target is still met
+/// (<see cref="Releases.Release"/>).</item> <item>I3, on every holding that a node signs or renews: each slice is
+/// intact and not suspect. A slice damaged by a fault is exempt until its node detects that.</item> <item>I4, on every
+/// accepted record: no register is rolled back, and no record is expired or from another network.</item> <item>I5, on
+/// every frame (size), disk or fetch change (bytes, fetches) and non-idle tick (streams).</item> <item>I6, on every
+/// fetch and release: by construction, a node acts only on its own core's outputs.</item> </list>
 /// </summary>
 internal sealed class Oracle
 {

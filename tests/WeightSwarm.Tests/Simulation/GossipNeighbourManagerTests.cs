@@ -46,7 +46,7 @@ public sealed class GossipNeighbourManagerTests
         var figures = CreateFigures();
         HealTrial.Run(1, 60, figures, null);
         Assert.InRange(figures["s to equal views"], 0, 300);
-        // The target is 1200, which most seeds meet. Peers that push concurrently instead of in turn reach 3500.
+        // Per 1,000 missing bytes, most seeds push under the target of 1,200. Concurrent pushes would reach 3,500.
         Assert.InRange(figures["pushed bytes per 1000 of the least"], 1_000, 1_500);
         Assert.Equal(0, figures["offences"]);
     }

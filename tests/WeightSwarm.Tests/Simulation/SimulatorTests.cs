@@ -144,7 +144,9 @@ public sealed class SimulatorTests
     [Fact]
     public void TimeLimitedRun_StopsAtTheLimit_WithSameLog() => AssertSameLogUntil("five-drill", 11, 40);
 
-    /// <summary>Runs until all buckets have their copies, a get has succeeded and daemons have restarted.</summary>
+    /// <summary>
+    /// Runs until all buckets have their copies, a model request has succeeded and daemons have restarted.
+    /// </summary>
     [Fact]
     public void ShardedNetwork_KeepsItsCopiesAndRecords()
     {

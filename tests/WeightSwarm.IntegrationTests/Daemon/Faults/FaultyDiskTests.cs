@@ -100,7 +100,7 @@ public sealed class FaultyDiskTests
                 .GetString()!.Contains("a write to its volume failed")
                 && await HasCopiesAsync(swarm, Other, counted: 1, fetching: 0), "its claims to end", Other);
         Assert.Equal("present", await GetDonationStateAsync(faulty));
-        // Unlike the periodic scan, this one is certain to have looked for slices on disk.
+        // `verify` forces a scan for slices on disk; the periodic scan may not have run yet.
         await faulty.AskAsync("verify");
         Assert.Equal(Slices, await GetSlicesHeldAsync(faulty));
 

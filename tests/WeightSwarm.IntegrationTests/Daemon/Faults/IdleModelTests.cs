@@ -11,7 +11,9 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>A daemon that keeps its models on disk, as any daemon with more than about 90 GB does.</summary>
+/// <summary>
+/// A daemon whose torrent engine unloads idle torrents from memory, as any daemon with more than about 90 GB does.
+/// </summary>
 public sealed class IdleModelTests
 {
     private const string Model = "org/model";

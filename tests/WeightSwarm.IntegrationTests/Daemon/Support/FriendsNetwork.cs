@@ -64,7 +64,7 @@ internal sealed class FriendsNetwork : IAsyncDisposable
         await Internet.RunAsync(NatInternet.GetHost(site), "cat /sys/class/net/wan/statistics/tx_bytes"),
         CultureInfo.InvariantCulture);
 
-    /// <summary>Returns what one site's <c>peers</c> says about another.</summary>
+    /// <summary>Returns another site's entry in the output of one site's <c>peers</c>.</summary>
     public async Task<JsonElement> GetPeerAsync(int site, int other) =>
         (await this[site].AskAsync("peers")).GetProperty("peers").EnumerateArray()
         .Single(peer => peer.GetProperty("node_id").GetString() == this[other].Id);

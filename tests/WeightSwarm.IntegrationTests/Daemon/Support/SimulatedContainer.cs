@@ -8,7 +8,7 @@ internal sealed class SimulatedContainer : IAsyncDisposable
 {
     public const string User = "4321:4322";
 
-    // /tmp may be a tmpfs, which is no volume.
+    // /tmp may be a tmpfs, which does not count as a persistent volume.
     private readonly string _folder = $"/var/tmp/wsw-{Path.GetRandomFileName()}";
     private DaemonProcess? _node;
 
