@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
@@ -335,9 +336,8 @@ internal sealed class GossipCoordinator
         var newWins = session.OpenedMs - other.OpenedMs >= MaxDialMs || (session.IsRelayed != other.IsRelayed
             ? other.IsRelayed
             : session.Outbound == other.Outbound || session.Outbound == keepOutbound);
-        var loser = newWins ? other : session;
-        Drop(loser, "a second stream between the same two nodes");
-        return loser != session;
+        Drop(newWins ? other : session, "a second stream between the same two nodes");
+        return newWins;
     }
 
     private IEnumerable<NewlyAcceptedRecord> HandlePush(GossipSession session, V1.Push push, Instant now)
@@ -418,4 +418,22 @@ internal sealed class GossipCoordinator
         if (_sessions.FindByPeer(record.Author) is { } session) Penalise(session, violation, now);
         else Penalise(record.Author, IPAddress.None, violation, now);
     }
+}
+
+/// <summary>A newly accepted record and the address of the peer that delivered it.</summary>
+internal readonly record struct NewlyAcceptedRecord(Record Record, IPAddress Source);
+
+/// <summary>
+/// The dependencies of a node's gossip. <c>Secret</c> is 32 private random bytes; <c>Random</c> is for choices that
+/// need not be secret. <c>Timeout</c> applies to silent peers.
+/// </summary>
+internal sealed record GossipDependencies(
+    NodeId Self, GossipRecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
+    IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
+{
+    /// <inheritdoc cref="Swarm.SwarmCoreDependencies.TrustsPeers"/>
+    public bool TrustsPeers { get; init; }
+
+    /// <summary>Subscriptions to catalogue shards; null if sharding is not used.</summary>
+    public CatalogueShardSubscriberTracker? Buckets { get; init; }
 }

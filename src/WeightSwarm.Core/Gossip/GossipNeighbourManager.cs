@@ -16,8 +16,8 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
-    IMembershipQueries members,
-    CatalogueShardSubscriberTracker? buckets, GossipRecordSet records, CoreOutputCollector outbox, SplitMix64 random)
+    IMembershipQueries members, CatalogueShardSubscriberTracker? buckets, GossipRecordSet records,
+    CoreOutputCollector outbox, SplitMix64 random)
 {
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
@@ -134,7 +134,7 @@ internal sealed class GossipNeighbourManager(
         if (links.Count >= WantedNeighbours)
         {
             // Keep the minimum number of links that this node chose itself.
-            var choices = sessions.CountWhere(s => s.WeWantLink && IsTrustedOutbound(s));
+            var choices = sessions.All.Count(s => s.WeWantLink && IsTrustedOutbound(s));
             var spare = links.Where(s => !IsTrustedOutbound(s) || choices > WantedOwnChoices).ToList();
             if (spare.Count == 0) return;
             Unlink(spare[(int)random.NextBelow(spare.Count)]);
@@ -167,9 +167,9 @@ internal sealed class GossipNeighbourManager(
     {
         if (sessions.Links >= max) return false;
         if (members.IsOnProbation(session.Peer) &&
-            sessions.CountWhere(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
+            sessions.All.Count(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
         return IpAddressPrefix.GetWideRange(session.Remote.Address) is not { } wide ||
-            sessions.CountWhere(
+            sessions.All.Count(
                 s => s.Active && IpAddressPrefix.GetWideRange(s.Remote.Address) == wide) < MaxPerWideRange;
     }
 }

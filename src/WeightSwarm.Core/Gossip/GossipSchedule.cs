@@ -13,9 +13,8 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipSchedule(
     GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
-    AntiEntropy antiEntropy,
-    CatalogueShardReconciler bucketComparisons, GossipNeighbourManager overlay, PeerDialler dialler,
-    PeerAddressDirectory addresses)
+    AntiEntropy antiEntropy, CatalogueShardReconciler shardReconciler, GossipNeighbourManager overlay,
+    PeerDialler dialler, PeerAddressDirectory addresses)
 {
     // The due time of each stream, in session order. May be early if frames have postponed it since.
     private long[] _dues = [];
@@ -30,7 +29,7 @@ internal sealed class GossipSchedule(
     {
         if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
             _overlayDueMs = Math.Min(overlay.GetRequestDueMs(), dialler.GetNextDueMs(now));
-        var due = Math.Min(bucketComparisons.EndMs, Math.Min(GetSessionsDueMs(now, onlyPostponed), _overlayDueMs));
+        var due = Math.Min(shardReconciler.EndMs, Math.Min(GetSessionsDueMs(now, onlyPostponed), _overlayDueMs));
         return addresses.HasPeers ? Math.Min(due, antiEntropy.RandomPeerDueMs) : due;
     }
 

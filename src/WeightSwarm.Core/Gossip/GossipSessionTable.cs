@@ -36,15 +36,6 @@ internal sealed class GossipSessionTable
     /// <summary>Counts the streams to a peer, including those still in the handshake.</summary>
     public int CountStreams(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
 
-    public int CountWhere(Predicate<GossipSession> predicate)
-    {
-        var count = 0;
-        foreach (var session in All)
-            if (predicate(session))
-                count++;
-        return count;
-    }
-
     public GossipSession Add(CoreInput.SessionOpened opened, Instant now)
     {
         var session = new GossipSession(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now)
@@ -76,5 +67,41 @@ internal sealed class GossipSessionTable
         if (FindByPeer(session.Peer) != session) return false;
         _established.Remove(session.Peer);
         return true;
+    }
+}
+
+/// <summary>Caches the number of overlay links, and recounts only after a link changes.</summary>
+internal sealed class OverlayLinkCounter
+{
+    private bool _isStale;
+
+    /// <summary>Number of overlay links that both ends have agreed to.</summary>
+    public int Active { get; private set; }
+
+    /// <summary>Number of neighbour links that this node asked for, pending or accepted. The target is six.</summary>
+    public int Requested { get; private set; }
+
+    public void Invalidate() => _isStale = true;
+
+    /// <summary>
+    /// Invalidates the counts if a session flag changed. Returns the new value, for the flag's setter.
+    /// </summary>
+    public bool Track(bool before, bool after)
+    {
+        _isStale |= before != after;
+        return after;
+    }
+
+    /// <summary>Recounts the links to gossip neighbours if any has changed, and returns this instance.</summary>
+    public OverlayLinkCounter Refresh(GossipSession[] all)
+    {
+        if (!_isStale) return this;
+        (_isStale, Active, Requested) = (false, 0, 0);
+        foreach (var session in all)
+        {
+            if (session.Active) Active++;
+            if (session.WeWantLink && !session.ForBucket) Requested++;
+        }
+        return this;
     }
 }

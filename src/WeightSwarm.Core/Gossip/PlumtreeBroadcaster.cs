@@ -158,11 +158,7 @@ internal sealed class PlumtreeBroadcaster(
         {
             if (session.Tree.PendingAnnouncements.Count == 0) continue;
             foreach (var ids in session.Tree.PendingAnnouncements.Chunk(MaxIds))
-            {
-                var have = new V1.IHave();
-                have.Ids.AddRange(ids);
-                outbox.Send(session.Id, new V1.Frame { IHave = have });
-            }
+                outbox.Send(session.Id, new V1.Frame { IHave = new V1.IHave { Ids = { ids } } });
             session.Tree.PendingAnnouncements.Clear();
         }
     }
@@ -223,4 +219,17 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     private static long GetRttMs(GossipSession session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
+}
+
+/// <summary>The state that <see cref="PlumtreeBroadcaster"/> keeps for one link.</summary>
+internal sealed class BroadcastLinkState
+{
+    /// <summary>Whether complete records are pushed on this link, rather than only their ids.</summary>
+    public bool Eager { get; set; } = true;
+
+    /// <summary>Monotonic time at which a Plumtree prune message was last sent on this link.</summary>
+    public long PrunedMs { get; set; } = long.MinValue;
+
+    /// <summary>Short record ids queued for the next announcement to the peer.</summary>
+    public SortedSet<ulong> PendingAnnouncements { get; } = [];
 }

@@ -18,9 +18,8 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class CatalogueShardSubscriptionManager(
     NodeId self, LocalShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
-    SwarmViewUpdater updater,
-    GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node, LocalNodeHealthMonitor trust,
-    SwarmViewProvider view)
+    SwarmViewUpdater updater, GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node,
+    LocalNodeHealthMonitor trust, SwarmViewProvider view)
 {
     private ImmutableSortedSet<Hash256> _wanted = [];
     private IReadOnlyList<int> _underserved = [];

@@ -69,13 +69,8 @@ internal sealed class SubnetMemberLimiter
         return [.. groups];
     }
 
-    private bool HasCapacity(List<(IpAddressPrefix Group, bool IsWide)> groups)
-    {
-        foreach (var group in groups)
-            if (_admitted.GetValueOrDefault(group) >= (group.IsWide ? MaxPerWideRange : MaxPerSubnet))
-                return false;
-        return true;
-    }
+    private bool HasCapacity(List<(IpAddressPrefix Group, bool IsWide)> groups) =>
+        groups.All(group => _admitted.GetValueOrDefault(group) < (group.IsWide ? MaxPerWideRange : MaxPerSubnet));
 
     private void Admit(NodeId node, List<(IpAddressPrefix Group, bool IsWide)> groups)
     {

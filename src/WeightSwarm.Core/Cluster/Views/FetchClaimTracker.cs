@@ -15,10 +15,7 @@ internal sealed class FetchClaimTracker(NodeId self)
 {
     private const int PruneThreshold = 512;
 
-    private readonly ClaimantReputation _history = new();
-
-    /// <summary>Whether a node has broken so many claims that its claims are ignored.</summary>
-    public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
+    public ClaimantReputation Reputation { get; } = new();
 
     /// <summary>Applies a claim record. Returns true if that ended its author's rating as unreliable.</summary>
     public bool Apply(GossipedModelRecords model, Record record, TimingProfile timings, Instant now)
@@ -36,7 +33,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         model.Claims[key] = WithAcceptedProgress(
             new FetchClaim(record.Author, key.Item1, body.Epoch, body.Score, percent, attempt.BestAtMs),
             attempt);
-        return _history.TryForgive(record.Author, timings, now.MonotonicMs);
+        return Reputation.TryForgive(record.Author, timings, now.MonotonicMs);
     }
 
     /// <summary>Ends a claim that was cancelled or has expired.</summary>
@@ -65,39 +62,15 @@ internal sealed class FetchClaimTracker(NodeId self)
             model.Attempts.Remove((slice, node));
             // A node does not rate itself.
             if (node == self) continue;
-            if (node == holder ? _history.RecordKept(node, now.MonotonicMs)
-                : _history.RecordBroken(node, now.MonotonicMs))
+            if (node == holder ? Reputation.RecordKept(node, now.MonotonicMs)
+                : Reputation.RecordBroken(node, now.MonotonicMs))
                 changed.Add(node);
         }
         return changed;
     }
 
-    /// <summary>Requires Merkle proofs for a claim's further progress. Returns whether the claim changed.</summary>
-    public static bool RequireProof(GossipedModelRecords model, ReplicaKey claim, long ttlMs, Instant now) =>
-        Change(model, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
-
-    /// <summary>
-    /// Accepts the parts that a node reported at <paramref name="reportedAtMs"/>, because it proved a block sampled
-    /// from them. Returns whether the claim changed.
-    /// </summary>
-    public bool OnProven(
-        GossipedModelRecords? model, ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
-    {
-        _history.RecordProof(claim.Holder, now.MonotonicMs);
-        return model is not null && Change(model, claim, attempt => attempt.WithProof(proven, reportedAtMs));
-    }
-
-    /// <summary>Records that a fetching node gave no conclusive answer when asked to prove its progress.</summary>
-    public void OnUnproven(ReplicaKey claim) => _history.RecordMissingProof(claim.Holder);
-
-    /// <summary>Records that a node failed to prove its reported progress. Returns whether the claim changed.</summary>
-    public bool OnDisproved(GossipedModelRecords? model, ReplicaKey claim)
-    {
-        _history.RecordMissingProof(claim.Holder);
-        return model is not null && Change(model, claim, attempt => attempt.AsDisproved());
-    }
-
-    private static bool Change(
+    /// <summary>Changes the recorded progress of a fetch. Returns whether that changed an active claim.</summary>
+    public static bool Change(
         GossipedModelRecords model, ReplicaKey key, Func<FetchClaimProgress, FetchClaimProgress> change)
     {
         var at = (key.Slice, key.Holder);
@@ -110,21 +83,15 @@ internal sealed class FetchClaimTracker(NodeId self)
     }
 
     private FetchClaimProgress GetAttempt(
-        GossipedModelRecords model, (int, NodeId) key, int percent, SliceProgressMap reported, TimingProfile timings,
-        Instant now)
+        GossipedModelRecords model, (int Slice, NodeId Node) key, int percent, SliceProgressMap reported,
+        TimingProfile timings, Instant now)
     {
         if (model.Attempts.Count > PruneThreshold) PruneAttempts(model, timings, now);
-        return model.Attempts.TryGetValue(key, out var known) && !IsOld(known, timings, now)
-            ? Continue(known, key.Item2, percent, reported, now)
-            : FetchClaimProgress.Create(percent, reported, now.MonotonicMs);
-    }
-
-    private FetchClaimProgress Continue(
-        FetchClaimProgress known, NodeId author, int percent, SliceProgressMap reported, Instant now)
-    {
+        if (!model.Attempts.TryGetValue(key, out var known) || IsOld(known, timings, now))
+            return FetchClaimProgress.Create(percent, reported, now.MonotonicMs);
         var next = known.WithClaim(percent, reported, now.MonotonicMs);
         // Once this node requires proof, progress counts only after it is proven.
-        if (next.Best > known.Best && next.Proof is null) _history.RecordProgress(author, now.MonotonicMs);
+        if (next.Best > known.Best && next.Proof is null) Reputation.RecordProgress(key.Node, now.MonotonicMs);
         return next;
     }
 
@@ -133,7 +100,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
         if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
-        return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && _history.IsStalled(author, waits.ClaimTtlMs, atMs);
+        return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && Reputation.IsStalled(author, waits.ClaimTtlMs, atMs);
     }
 
     private static void PruneAttempts(GossipedModelRecords model, TimingProfile timings, Instant now)

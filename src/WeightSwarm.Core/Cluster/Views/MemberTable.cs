@@ -110,7 +110,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// other nodes' snapshots are reused.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, ClaimantReputation claims)
     {
         _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);

@@ -109,7 +109,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
     {
         if (_charter is null) return null;
-        var nodes = Members.GetViews(absentSinceMs, suspects, _claims);
+        var nodes = Members.GetViews(absentSinceMs, suspects, _claims.Reputation);
         return new SwarmView
         {
             Version = Version,
@@ -137,15 +137,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         Version++;
     }
 
-    internal FetchClaimProgress? FindAttempt(ReplicaKey claim) => FindModel(claim) is { } records &&
+    internal FetchClaimProgress? FindAttempt(ReplicaKey claim) => _models.TryGetValue(claim.Model, out var records) &&
         records.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
     /// <summary>Requires Merkle proofs for a fetch claim's further progress.</summary>
-    internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now)
-    {
-        if (FindModel(claim) is { } records && FetchClaimTracker.RequireProof(records, claim, ttlMs, now))
-            Invalidate(records);
-    }
+    internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now) =>
+        ChangeClaim(claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
     /// Accepts the parts that a node reported at <paramref name="reportedAtMs"/>, because it proved a block sampled
@@ -153,16 +150,18 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// </summary>
     internal void OnProven(ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
-        if (_claims.OnProven(FindModel(claim), claim, proven, reportedAtMs, now)) Invalidate(FindModel(claim)!);
+        _claims.Reputation.RecordProof(claim.Holder, now.MonotonicMs);
+        ChangeClaim(claim, attempt => attempt.WithProof(proven, reportedAtMs));
     }
 
     /// <summary>Records that a node gave no conclusive answer when asked to prove its fetch progress.</summary>
-    internal void OnUnproven(ReplicaKey claim) => _claims.OnUnproven(claim);
+    internal void OnUnproven(ReplicaKey claim) => _claims.Reputation.RecordMissingProof(claim.Holder);
 
     /// <summary>Records that a node fetching a model slice failed to prove the progress that it reported.</summary>
     internal void OnDisproved(ReplicaKey claim)
     {
-        if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
+        OnUnproven(claim);
+        ChangeClaim(claim, attempt => attempt.AsDisproved());
     }
 
     /// <summary>The storage that each curator has used, and which of its catalogue entries fit in its budget.</summary>
@@ -232,7 +231,11 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return records;
     }
 
-    private GossipedModelRecords? FindModel(ReplicaKey copy) => _models.GetValueOrDefault(copy.Model);
+    private void ChangeClaim(ReplicaKey claim, Func<FetchClaimProgress, FetchClaimProgress> change)
+    {
+        if (_models.TryGetValue(claim.Model, out var records) && FetchClaimTracker.Change(records, claim, change))
+            Invalidate(records);
+    }
 
     private void Invalidate(GossipedModelRecords records)
     {

@@ -19,6 +19,9 @@ internal sealed class PeerScore
     private long _merit, _invalid, _minor, _future;
     private long _atMs;
 
+    /// <summary>Monotonic time of the last update, by which <see cref="PeerScoreTracker"/> evicts scores.</summary>
+    public long SeenMs { get; set; }
+
     /// <summary>Returns the score, from about -100,000 to 20.</summary>
     public int GetPoints(long nowMs)
     {
@@ -77,4 +80,17 @@ internal sealed class PeerScore
             (_merit, _invalid, _minor, _future) =
                 (_merit * 15 / 16, _invalid * 15 / 16, _minor * 15 / 16, _future * 15 / 16);
     }
+}
+
+/// <summary>How a peer is treated, based on its score. Each level adds to the earlier levels' restrictions.</summary>
+public enum PeerRestrictionLevel
+{
+    /// <summary>No restrictions.</summary>
+    Normal,
+    /// <summary>The peer cannot be a neighbour in the overlay.</summary>
+    Unlinked,
+    /// <summary>The records that the peer sends, and the record ids that it announces, are dropped unread.</summary>
+    Ignored,
+    /// <summary>The peer's streams are temporarily rejected.</summary>
+    Banned,
 }

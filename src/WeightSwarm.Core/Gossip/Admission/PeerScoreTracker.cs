@@ -9,28 +9,22 @@ internal sealed class PeerScoreTracker
     private const int MaxPeers = 4096;
     private const long RetentionMs = 86_400_000;
 
-    private readonly SortedDictionary<NodeId, TrackedPeer> _peers = [];
+    private readonly SortedDictionary<NodeId, PeerScore> _peers = [];
     private readonly SortedDictionary<ProtocolViolation, long> _violations = [];
-
-    private sealed class TrackedPeer
-    {
-        public PeerScore Score { get; } = new();
-        public long SeenMs { get; set; }
-    }
 
     /// <summary>Violation counts for all peers since startup.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _violations;
 
     /// <summary>Returns a peer's score; 0 for an unknown peer.</summary>
     public int GetPoints(NodeId peer, long nowMs) =>
-        _peers.TryGetValue(peer, out var known) ? known.Score.GetPoints(nowMs) : 0;
+        _peers.TryGetValue(peer, out var known) ? known.GetPoints(nowMs) : 0;
 
     public PeerRestrictionLevel GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
 
     public void Restore(NodeId peer, int points, long nowMs) => GetOrAdd(peer, nowMs).Restore(points, nowMs);
 
     public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(long nowMs) =>
-        _peers.Select(p => (p.Key, p.Value.Score.GetPoints(nowMs))).Where(p => p.Item2 < 0);
+        _peers.Select(p => (p.Key, p.Value.GetPoints(nowMs))).Where(p => p.Item2 < 0);
 
     /// <summary>Credits a peer for being the first to deliver a record.</summary>
     public void RecordDelivery(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).RecordDelivery(nowMs);
@@ -51,10 +45,10 @@ internal sealed class PeerScoreTracker
         if (!_peers.TryGetValue(peer, out var known))
         {
             if (_peers.Count >= MaxPeers) Evict(nowMs);
-            _peers.Add(peer, known = new TrackedPeer());
+            _peers.Add(peer, known = new PeerScore());
         }
         known.SeenMs = nowMs;
-        return known.Score;
+        return known;
     }
 
     /// <summary>
@@ -65,7 +59,7 @@ internal sealed class PeerScoreTracker
     {
         var old = _peers.Where(p => nowMs - p.Value.SeenMs > RetentionMs).Select(p => p.Key).ToList();
         if (old.Count == 0)
-            old = [.. _peers.OrderByDescending(p => p.Value.Score.GetPoints(nowMs)).Select(p => p.Key)
+            old = [.. _peers.OrderByDescending(p => p.Value.GetPoints(nowMs)).Select(p => p.Key)
                 .Take(MaxPeers / 8)];
         foreach (var peer in old) _peers.Remove(peer);
     }

@@ -72,11 +72,11 @@ internal sealed class ShardNeighbourManager(
     /// <summary>Returns the subscribed catalogue shards that have too few links, fewest first.</summary>
     private List<(int Links, int Bucket)> FindUnderlinked()
     {
-        if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
+        if (sessions.All.Count(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
         List<(int Links, int Bucket)> underlinked = [];
         foreach (var bucket in buckets!.Own.Own)
         {
-            var links = sessions.CountWhere(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
+            var links = sessions.All.Count(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
             if (links < LinksPerBucket) underlinked.Add((links, bucket));
         }
         underlinked.Sort();

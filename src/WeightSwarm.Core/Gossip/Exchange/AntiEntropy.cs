@@ -98,8 +98,8 @@ internal sealed class AntiEntropy(
     {
         if (session.Id == _catchUpPeer || _catchUpMs == long.MinValue) return false;
         if (now.MonotonicMs - _catchUpMs >= 2 * Timings.GraftMs) return false;
-        var sinceMs = session.ReconcileState.WaitingSinceMs;
-        return sinceMs == long.MaxValue || now.MonotonicMs - sinceMs < Timings.ReconcileMs / 10;
+        return session.ReconcileState.WaitingSinceMs is not { } sinceMs ||
+            now.MonotonicMs - sinceMs < Timings.ReconcileMs / 10;
     }
 
     private void Reconcile(GossipSession session, Instant now)

@@ -21,23 +21,11 @@ internal sealed class PeerReconciliationState
     /// <summary>Whether the next reconciliation is scheduled for an exact time, and must not be moved.</summary>
     public bool RepeatScheduled { get; set; }
 
-    /// <summary>
-    /// When this peer started waiting for its turn; <see cref="long.MaxValue"/> if it is not waiting.
-    /// </summary>
-    public long WaitingSinceMs { get; set; } = long.MaxValue;
+    /// <summary>When this peer started waiting for its turn; null if it is not waiting.</summary>
+    public long? WaitingSinceMs { get; set; }
 
-    public bool IsOpen
-    {
-        get
-        {
-            if (Reconciler is { IsOpen: true }) return true;
-            if (ByBucket is null) return false;
-            foreach (var state in ByBucket.Values)
-                if (state.Reconciler is { IsOpen: true })
-                    return true;
-            return false;
-        }
-    }
+    public bool IsOpen => Reconciler is { IsOpen: true } ||
+        ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true });
 
     public ShardReconciliationState GetBucket(int bucket)
     {
@@ -54,14 +42,9 @@ internal sealed class PeerReconciliationState
     public void RepeatSoon(TimingProfile timings, Instant now) =>
         (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);
 
-    /// <summary>Marks this peer as waiting for its turn to reconcile, unless it already is.</summary>
-    public void Wait(Instant now)
-    {
-        if (WaitingSinceMs == long.MaxValue) WaitingSinceMs = now.MonotonicMs;
-    }
+    public void Wait(Instant now) => WaitingSinceMs ??= now.MonotonicMs;
 
-    public void Start(Instant now) =>
-        (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, long.MaxValue);
+    public void Start(Instant now) => (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, null);
 
     /// <summary>Discards the state of every scope, so that reconciliation with this peer starts from scratch.</summary>
     public void Reset() => (Reconciler, ByBucket) = (null, null);

@@ -1,3 +1,4 @@
+using System.Net;
 using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Protocol.Messages;
@@ -16,3 +17,6 @@ public sealed record SavedPeerState
     /// <summary>The reputation scores of the peers whose score is below zero.</summary>
     public ImmutableArray<(NodeId Peer, int Points)> Scores { get; init; } = [];
 }
+
+/// <summary>A node and the gossip address at which it was last reached.</summary>
+public sealed record RememberedPeer(NodeId Node, IPEndPoint EndPoint);

@@ -54,20 +54,11 @@ internal static class ChallengeAnswerCodec
         ReadOnlySpan<byte> domain, NetworkId network, ChallengeHeader head, V1.AnswerState state,
         ReadOnlySpan<byte> added)
     {
-        var size = domain.Length + 2 * Hash256.Size + Nonce.Size + 2 * sizeof(uint) + added.Length;
-        var bytes = new byte[size];
-        var rest = bytes.AsSpan();
-        domain.CopyTo(rest);
-        rest = rest[domain.Length..];
-        network.Hash.CopyTo(rest);
-        head.Nonce.ToArray().CopyTo(rest[Hash256.Size..]);
-        rest = rest[(Hash256.Size + Nonce.Size)..];
-        head.Model.CopyTo(rest);
-        rest = rest[Hash256.Size..];
-        BinaryPrimitives.WriteUInt32LittleEndian(rest, (uint)head.Slice);
-        BinaryPrimitives.WriteUInt32LittleEndian(rest[4..], (uint)state);
-        added.CopyTo(rest[8..]);
-        return bytes;
+        var numbers = new byte[2 * sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(numbers, (uint)head.Slice);
+        BinaryPrimitives.WriteUInt32LittleEndian(numbers.AsSpan(sizeof(uint)), (uint)state);
+        return [.. domain, .. network.Hash.ToArray(), .. head.Nonce.ToArray(), .. head.Model.ToArray(), .. numbers,
+            .. added];
     }
 
     /// <summary>Returns the concatenated hashes of the proofs' data blocks, for signing.</summary>

@@ -33,17 +33,30 @@ public readonly record struct Nonce(UInt128 Value)
     /// </summary>
     public static Nonce Derive(ReadOnlySpan<byte> secret, long attempt, Hash256 model, int slice, NodeId holder)
     {
-        var bytes = new byte[Domain.Length + secret.Length + sizeof(long) + sizeof(int) + 2 * Hash256.Size];
-        var rest = bytes.AsSpan();
-        Domain.CopyTo(rest);
-        rest = rest[Domain.Length..];
-        secret.CopyTo(rest);
-        rest = rest[secret.Length..];
-        BinaryPrimitives.WriteInt64LittleEndian(rest, attempt);
-        BinaryPrimitives.WriteInt32LittleEndian(rest[sizeof(long)..], slice);
-        rest = rest[(sizeof(long) + sizeof(int))..];
-        model.CopyTo(rest);
-        holder.Hash.CopyTo(rest[Hash256.Size..]);
+        var numbers = new byte[sizeof(long) + sizeof(int)];
+        BinaryPrimitives.WriteInt64LittleEndian(numbers, attempt);
+        BinaryPrimitives.WriteInt32LittleEndian(numbers.AsSpan(sizeof(long)), slice);
+        byte[] bytes = [.. Domain, .. secret, .. numbers, .. model.ToArray(), .. holder.Hash.ToArray()];
         return new Nonce(Hash256.Compute(bytes).High);
+    }
+}
+
+/// <summary>Unpredictable numbers derived from the nonce of a challenge.</summary>
+internal static class NonceDerivedRandom
+{
+    /// <summary>
+    /// Returns the first 64 bits of SHA-256(domain | nonce | model | model slice | number); integers are little-endian.
+    /// </summary>
+    public static ulong Compute(ReadOnlySpan<byte> domain, Nonce nonce, Hash256 model, int slice, int number)
+    {
+        Span<byte> bytes = stackalloc byte[domain.Length + Nonce.Size + Hash256.Size + 2 * sizeof(int)];
+        domain.CopyTo(bytes);
+        var rest = bytes[domain.Length..];
+        nonce.ToArray().CopyTo(rest);
+        model.CopyTo(rest[Nonce.Size..]);
+        rest = rest[(Nonce.Size + Hash256.Size)..];
+        BinaryPrimitives.WriteInt32LittleEndian(rest, slice);
+        BinaryPrimitives.WriteInt32LittleEndian(rest[sizeof(int)..], number);
+        return Hash256.Compute(bytes).Prefix;
     }
 }

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
@@ -21,6 +20,8 @@ internal sealed class ReconcileMessageWriter
     private KeyRangeBound _at = KeyRangeBound.Start;
     private int _bytes = HeaderBytes;
 
+    public IReadOnlyList<V1.Range> Ranges => _ranges;
+
     public bool IsEmpty => _ranges.Count == 0;
 
     /// <summary>Whether this many more ranges and bytes of ids fit in the message. A gap counts as a range.</summary>
@@ -34,8 +35,6 @@ internal sealed class ReconcileMessageWriter
     /// <summary>Writes a range as a list of its record ids, 32 bytes each, in ascending order.</summary>
     public void WriteIds(KeyRangeBound lower, KeyRangeBound upper, byte[] ids) =>
         Write(lower, upper, new V1.Range { Ids = UnsafeByteOperations.UnsafeWrap(ids) });
-
-    public void MoveTo(Reconcile message) => message.Ranges.AddRange(_ranges);
 
     private void Write(KeyRangeBound lower, KeyRangeBound upper, V1.Range range)
     {

@@ -9,7 +9,6 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
     private readonly RecordIndexItem[] _separators = new RecordIndexItem[Capacity];
     private int _width;
     private long _count;
-    private UInt128 _sum;
 
     private RecordIndexBranchNode()
     {
@@ -25,8 +24,6 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
 
     public override long Count => _count;
 
-    public override UInt128 Sum => _sum;
-
     public override RecordIndexItem First => _children[0].First;
 
     public override bool IsSparse => _width < Capacity / 4;
@@ -38,7 +35,7 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
     {
         int at = FindChild(item);
         RecordIndexNode? split = _children[at].Add(item, out added);
-        if (added) (_count, _sum) = (_count + 1, _sum + GetTerm(item));
+        if (added) (_count, Sum) = (_count + 1, Sum + GetTerm(item));
         if (split is null) return null;
         if (_width < Capacity)
         {
@@ -57,7 +54,7 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
     {
         int at = FindChild(item);
         if (!_children[at].Remove(item)) return false;
-        (_count, _sum) = (_count - 1, _sum - GetTerm(item));
+        (_count, Sum) = (_count - 1, Sum - GetTerm(item));
         if (_children[at].Count == 0) Drop(at);
         else if (_children[at].IsSparse) Merge(at);
         return true;
@@ -112,7 +109,7 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
         Array.Copy(other._separators, 0, _separators, _width, other._width);
         _width += other._width;
         _count += other._count;
-        _sum += other._sum;
+        Sum += other.Sum;
         return true;
     }
 
@@ -158,7 +155,7 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
 
     private void Recount()
     {
-        (_count, _sum) = (0, 0);
-        for (int i = 0; i < _width; i++) (_count, _sum) = (_count + _children[i].Count, _sum + _children[i].Sum);
+        (_count, Sum) = (0, 0);
+        for (int i = 0; i < _width; i++) (_count, Sum) = (_count + _children[i].Count, Sum + _children[i].Sum);
     }
 }

@@ -6,11 +6,7 @@ internal sealed class RecordIndexLeafNode : RecordIndexNode
     private readonly RecordIndexItem[] _items = new RecordIndexItem[Capacity];
     private int _count;
 
-    private UInt128 _sum;
-
     public override long Count => _count;
-
-    public override UInt128 Sum => _sum;
 
     public override RecordIndexItem First => _items[0];
 
@@ -29,8 +25,8 @@ internal sealed class RecordIndexLeafNode : RecordIndexNode
         var right = new RecordIndexLeafNode { _count = Capacity / 2 };
         Array.Copy(_items, Capacity / 2, right._items, 0, Capacity / 2);
         _count = Capacity / 2;
-        right._sum = right.SumRange(0, right._count);
-        _sum -= right._sum;
+        right.Sum = right.SumRange(0, right._count);
+        Sum -= right.Sum;
         if (~at <= _count) Insert(~at, item);
         else right.Insert(~at - _count, item);
         return right;
@@ -40,7 +36,7 @@ internal sealed class RecordIndexLeafNode : RecordIndexNode
     {
         int at = Array.BinarySearch(_items, 0, _count, item);
         if (at < 0) return false;
-        _sum -= GetTerm(_items[at]);
+        Sum -= GetTerm(_items[at]);
         _count--;
         Array.Copy(_items, at + 1, _items, at, _count - at);
         return true;
@@ -70,7 +66,7 @@ internal sealed class RecordIndexLeafNode : RecordIndexNode
         if (_count + other._count > Capacity * 3 / 4) return false;
         Array.Copy(other._items, 0, _items, _count, other._count);
         _count += other._count;
-        _sum += other._sum;
+        Sum += other.Sum;
         return true;
     }
 
@@ -78,7 +74,7 @@ internal sealed class RecordIndexLeafNode : RecordIndexNode
     {
         Array.Copy(_items, at, _items, at + 1, _count - at);
         _items[at] = item;
-        _sum += GetTerm(item);
+        Sum += GetTerm(item);
         _count++;
     }
 }

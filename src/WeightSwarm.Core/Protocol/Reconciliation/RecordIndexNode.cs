@@ -13,7 +13,7 @@ internal abstract class RecordIndexNode
     public abstract long Count { get; }
 
     /// <summary>The sum of the ids of this subtree, modulo 2^128.</summary>
-    public abstract UInt128 Sum { get; }
+    public UInt128 Sum { get; protected set; }
 
     /// <summary>The first item of this subtree, which must not be empty.</summary>
     public abstract RecordIndexItem First { get; }

@@ -43,7 +43,6 @@ internal sealed class RecordReconciliationIndex
     /// <exception cref="ArgumentOutOfRangeException">The ranks are not ordered or not in [0, Count].</exception>
     public RangeFingerprint ComputeFingerprint(long from, long to, RangeFingerprintKey key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         if (key.IsTrusting) return RangeFingerprint.FromSum(Sum(from, to), to - from, key);
         var product = new RangeFingerprintAccumulator(key);
         Visit(from, to, ref product);

@@ -43,19 +43,15 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
         return BuildMessage(comparison);
     }
 
-    /// <summary>Discards the open session, for example after a timeout.</summary>
-    public void Abandon() => _key = null;
-
     /// <summary>Handles a message as either initiator or responder. Never throws on invalid peer input.</summary>
     public ReconcileStep Handle(Reconcile message)
     {
-        ArgumentNullException.ThrowIfNull(message);
         if (message.Answer && (_key is null || message.Session != _session))
             return ReconcileStep.Empty(ReconcileOutcome.Stale);
         List<ReceivedKeyRange>? ranges = ReconcileMessageReader.Read(message, out string reason);
         if (ranges is null)
         {
-            if (message.Answer) Abandon();
+            if (message.Answer) _key = null;
             return ReconcileStep.Malformed(reason);
         }
         var comparison = new ReconcileRangeComparer(index, message.Answer ? _key! : CreateKey(message.Salt.Span));
@@ -68,8 +64,7 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
 
     private static ReconcileStep Answer(ReconcileRangeComparer comparison, ulong session)
     {
-        var answer = new Reconcile { Session = session, Answer = true };
-        comparison.Writer.MoveTo(answer);
+        var answer = new Reconcile { Session = session, Answer = true, Ranges = { comparison.Writer.Ranges } };
         return CreateStep(
             comparison.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparison);
     }
@@ -84,18 +79,14 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
             Rounds++;
             return CreateStep(outcome, BuildMessage(comparison), comparison);
         }
-        Abandon();
+        _key = null;
         _wasEqual = outcome == ReconcileOutcome.Done && Rounds == 1 && comparison.ToPush.Count == 0 &&
             comparison.ToWant.Count == 0;
         return CreateStep(outcome, null, comparison);
     }
 
-    private Reconcile BuildMessage(ReconcileRangeComparer comparison)
-    {
-        var message = new Reconcile { Session = _session, Salt = _salt };
-        comparison.Writer.MoveTo(message);
-        return message;
-    }
+    private Reconcile BuildMessage(ReconcileRangeComparer comparison) =>
+        new() { Session = _session, Salt = _salt, Ranges = { comparison.Writer.Ranges } };
 
     private static ReconcileStep CreateStep(
         ReconcileOutcome outcome, Reconcile? reply, ReconcileRangeComparer comparison) =>

@@ -29,12 +29,9 @@ internal static class CatalogueShard
     }
 
     /// <summary>Returns the shard of a record's model, or <see cref="None"/> if all nodes keep the record.</summary>
-    public static int Compute(Record record, int bits)
-    {
-        ArgumentNullException.ThrowIfNull(record);
-        return record.Kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent &&
-            record.Subject.Length >= Hash256.Size ? Compute(record.Subject[..Hash256.Size], bits) : None;
-    }
+    public static int Compute(Record record, int bits) =>
+        record.Kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent &&
+        record.Subject.Length >= Hash256.Size ? Compute(record.Subject[..Hash256.Size], bits) : None;
 
     /// <summary>
     /// Returns the one catalogue shard that a node must always subscribe to, chosen by rendezvous hashing (lowest

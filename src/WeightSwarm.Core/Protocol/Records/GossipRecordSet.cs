@@ -78,7 +78,7 @@ public sealed class GossipRecordSet
     /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
     public long NextExpiryMs => _table.NextExpiryMs;
     /// <summary>All live records, ordered by key (author, kind and subject). Sorts on every call.</summary>
-    public IEnumerable<Record> Records => Sorted(_table.All.ToArray());
+    public IEnumerable<Record> Records => List(_ => true);
 
     /// <summary>Finds a record by id; null if there is none.</summary>
     public Record? Find(Hash256 id) => _table.Find(id);
@@ -114,15 +114,15 @@ public sealed class GossipRecordSet
         foreach (var record in _table.All)
             if (matches(record))
                 found.Add(record);
-        return Sorted([.. found]);
+        found.Sort(static (a, b) => a.Key.CompareTo(b.Key));
+        return found;
     }
 
     /// <summary>Removes and returns an author's records that are dated in the future, except permanent ones.</summary>
     public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
-        var future = ListByAuthor(author).Where(r => !r.IsPermanent && r.IsDatedAfter(horizon)).ToList();
-        foreach (var record in future) Remove(record.Key);
+        var future = Remove(List(r => r.Author == author && !r.IsPermanent && r.IsDatedAfter(horizon)));
         foreach (var record in future.Where(r => r.Kind == RecordKind.Renewal))
             _leases.Update(null, record, ClockSkewMs, now);
         return future;
@@ -154,24 +154,14 @@ public sealed class GossipRecordSet
     }
 
     /// <summary>Removes and returns the expired records.</summary>
-    public IReadOnlyList<Record> Expire(Instant now)
-    {
-        if (now.MonotonicMs < _table.NextExpiryMs) return [];
-        var removed = _table.FindExpired(now.MonotonicMs);
-        foreach (var record in removed) Remove(record.Key);
-        return removed;
-    }
+    public IReadOnlyList<Record> Expire(Instant now) =>
+        now.MonotonicMs < _table.NextExpiryMs ? [] : Remove(_table.FindExpired(now.MonotonicMs));
 
     /// <summary>
     /// Removes and returns the records whose authors the new network rules no longer authorise. A node must not keep a
     /// record that others reject, or their sets would never converge.
     /// </summary>
-    public IReadOnlyList<Record> DropUnauthorised()
-    {
-        var removed = List(record => !MayAuthor(record));
-        foreach (var record in removed) Remove(record.Key);
-        return removed;
-    }
+    public IReadOnlyList<Record> DropUnauthorised() => Remove(List(record => !MayAuthor(record)));
 
     /// <summary>
     /// Enforces the per-author limit on requests to add a model to the catalogue, by removing and returning the oldest.
@@ -180,17 +170,14 @@ public sealed class GossipRecordSet
     public IReadOnlyList<Record> DropOldProposals(Record newest)
     {
         if (newest.Kind != RecordKind.Proposal) return [];
-        var removed = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id)
-            .Skip(CatalogueProposal.MaxPerProposer).ToList();
-        foreach (var record in removed) Remove(record.Key);
-        return removed;
+        var newestFirst = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id);
+        return Remove([.. newestFirst.Skip(CatalogueProposal.MaxPerProposer)]);
     }
 
     /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
     internal IReadOnlyList<Record> Restrict(SubscribedRecordFilter filter)
     {
-        var removed = List(record => !filter.Has(record));
-        foreach (var record in removed) Remove(record.Key);
+        var removed = Remove(List(record => !filter.Has(record)));
         if (IsSharded) Indexes.Trim(filter);
         else Indexes.Shard(filter.Bits);
         _filter = filter;
@@ -279,9 +266,12 @@ public sealed class GossipRecordSet
         proposals[record.Key] = record;
     }
 
-    private void Remove(RecordKey key)
+    private IReadOnlyList<Record> Remove(IReadOnlyList<Record> records)
     {
-        if (_table.Remove(key) is { } old) Forget(old);
+        foreach (var record in records)
+            if (_table.Remove(record.Key) is { } old)
+                Forget(old);
+        return records;
     }
 
     private void Forget(Record old)
@@ -290,11 +280,5 @@ public sealed class GossipRecordSet
         if (old.Kind == RecordKind.Proposal && _proposals[old.Author].Remove(old.Key) &&
             _proposals[old.Author].Count == 0)
             _proposals.Remove(old.Author);
-    }
-
-    private static Record[] Sorted(Record[] records)
-    {
-        Array.Sort(records, static (a, b) => a.Key.CompareTo(b.Key));
-        return records;
     }
 }

@@ -34,12 +34,7 @@ internal static class LeaseRenewalCodec
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 
-    public static V1.Renewal Write(IEnumerable<ulong> shortIds)
-    {
-        var body = new V1.Renewal();
-        body.Records.AddRange(shortIds.Order());
-        return body;
-    }
+    public static V1.Renewal Write(IEnumerable<ulong> shortIds) => new() { Records = { shortIds.Order() } };
 
     /// <summary>Returns the short record ids that a well-formed lease renewal lists, in ascending order.</summary>
     public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
@@ -55,12 +50,7 @@ internal static class LeaseRenewalCodec
     private static bool IsPage(ReadOnlySpan<byte> subject) => subject.IsEmpty ||
         subject.Length == 4 && BinaryPrimitives.ReadUInt32BigEndian(subject) is > 0 and < MaxPages;
 
-    private static ulong[] Read(Record record)
-    {
-        ulong[] listed = [.. V1.Renewal.Parser.ParseFrom(record.Body).Records];
-        Array.Sort(listed);
-        return listed;
-    }
+    private static ulong[] Read(Record record) => [.. V1.Renewal.Parser.ParseFrom(record.Body).Records.Order()];
 
     private static byte[] CreateSubject(int page)
     {

@@ -25,29 +25,22 @@ internal static class WeightMetadataCodec
             body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
     };
 
-    public static V1.Facts Map(ModelWeightMetadata facts)
+    public static V1.Facts Map(ModelWeightMetadata facts) => new()
     {
-        var body = new V1.Facts
-        {
-            Parameters = (ulong)facts.Parameters,
-            Architecture = facts.Architecture,
-            ShardsPresent = (uint)facts.ShardsPresent,
-            ShardsExpected = (uint)facts.ShardsExpected,
-            BrokenFiles = (uint)facts.BrokenFiles,
-        };
-        body.Dtypes.AddRange(facts.Dtypes.Select(d => new V1.DtypeCount
-        {
-            Dtype = d.Dtype,
-            Parameters = (ulong)d.Parameters,
-            Bytes = (ulong)d.Bytes,
-        }));
-        body.Hazards.AddRange(facts.Hazards);
-        body.Missing.AddRange(facts.Missing);
-        body.Needed.AddRange(facts.Related.Required.Select(
-            needed => new V1.NeededModel { Model = needed.Model, Parts = { needed.Parts } }));
-        body.MadeFrom.AddRange(facts.Related.DerivedFrom);
-        return body;
-    }
+        Parameters = (ulong)facts.Parameters,
+        Dtypes = { facts.Dtypes.Select(Map) },
+        Architecture = facts.Architecture,
+        ShardsPresent = (uint)facts.ShardsPresent,
+        ShardsExpected = (uint)facts.ShardsExpected,
+        BrokenFiles = (uint)facts.BrokenFiles,
+        Missing = { facts.Missing },
+        Hazards = { facts.Hazards },
+        Needed = { facts.Related.Required.Select(r => new V1.NeededModel { Model = r.Model, Parts = { r.Parts } }) },
+        MadeFrom = { facts.Related.DerivedFrom },
+    };
+
+    private static V1.DtypeCount Map(TensorDtypeCount count) =>
+        new() { Dtype = count.Dtype, Parameters = (ulong)count.Parameters, Bytes = (ulong)count.Bytes };
 
     public static bool IsValid(V1.Facts body) =>
         body.Parameters <= MaxCount && body.Architecture.Length <= ModelWeightMetadata.MaxArchitectureLength &&
