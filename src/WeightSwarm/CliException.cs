@@ -10,4 +10,7 @@ internal sealed class CliException(ExitCode exitCode, string code, string messag
 
     /// <summary>Additional details, printed one per line below the message.</summary>
     public IReadOnlyList<string> Details { get; init; } = [];
+
+    /// <summary>Creates the error for an invalid command line or answer.</summary>
+    public static CliException Usage(string message) => new(ExitCode.Usage, "usage", message);
 }

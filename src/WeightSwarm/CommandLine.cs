@@ -46,9 +46,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
         }
         var parsed = Parse(args);
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
-            return (int)Report(
-                new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"),
-                terminal);
+            return (int)Report(CliException.Usage(problem), parsed.Tokens.Any(t => t.Value == "--json"), terminal);
         var configuration = new InvocationConfiguration
         {
             Output = terminal.Out,
@@ -60,22 +58,24 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
     }
 
     /// <summary>Sets the action of a command that has no options of its own.</summary>
-    public void Bind(Command command, Func<CliSession, Task<ExitCode>> run) =>
+    public Command Bind(Command command, Func<CliSession, Task<ExitCode>> run) =>
         Bind(command, (_, session) => run(session));
 
     /// <summary>Sets a command's action, which reads the options and passes them to <paramref name="run"/>.</summary>
-    public void Bind<TOptions>(
+    public Command Bind<TOptions>(
         Command command, Func<ParseResult, TOptions> options, Func<TOptions, CliSession, Task<ExitCode>> run) =>
         Bind(command, (parsed, session) => run(options(parsed), session));
 
-    /// <summary>Sets a command's action, and turns its expected failures into a message and an exit code.</summary>
-    public void Bind(Command command, Func<ParseResult, CliSession, Task<ExitCode>> run) =>
+    /// <summary>
+    /// Sets a command's action, which turns expected failures into a message and an exit code. Returns the command.
+    /// </summary>
+    public Command Bind(Command command, Func<ParseResult, CliSession, Task<ExitCode>> run)
+    {
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
             var output = terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
-            var session = new CliSession(
-                output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
+            var session = new CliSession(output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
             {
                 return (int)await run(parsed, session);
@@ -99,6 +99,8 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
                 return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json, output);
             }
         });
+        return command;
+    }
 
     private SuggestedCommandRewriter CreateSuggestedCommands(string? state, bool json) =>
         new(word => CliCommandFactory.CreateNamed(this, [word]).Any())

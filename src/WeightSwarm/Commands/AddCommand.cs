@@ -82,13 +82,12 @@ internal static class AddCommand
             Description = "Show what would be published without publishing it",
         };
         var yes = new Option<bool>("--yes", "-y") { Description = "Publish without asking for confirmation" };
-        var command = new Command(
-            "add", "Add a model to the network's catalogue and share it in place")
+        var command = new Command("add", "Add a model to the network's catalogue and share it in place")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
             dryRun, yes,
         };
-        commandLine.Bind(command, parsed =>
+        return commandLine.Bind(command, parsed =>
         {
             var models = HuggingFaceAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
             return new Options(
@@ -107,15 +106,13 @@ internal static class AddCommand
                 Yes = parsed.GetValue(yes),
             };
         }, (options, session) => RunAsync(options, session, commandLine.Machine));
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
         // A dry run changes nothing, not even the sandbox.
         if (options.DryRun) return await AddPathAsync(options, session);
@@ -131,7 +128,7 @@ internal static class AddCommand
         }
         catch (ArgumentException e)
         {
-            throw new CliException(ExitCode.Usage, "usage", $"--include or --exclude is invalid: {e.Message}");
+            throw CliException.Usage($"--include or --exclude is invalid: {e.Message}");
         }
     }
 

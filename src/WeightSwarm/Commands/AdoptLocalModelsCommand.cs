@@ -43,15 +43,13 @@ internal static class AdoptLocalModelsCommand
             HelpName = "SPDX",
             DefaultValueFactory = _ => "",
         };
-        var command = new Command(
-            "adopt", "Find models stored by other programs and share them in place")
+        var command = new Command("adopt", "Find models stored by other programs and share them in place")
         {
             models, scan, yes, licence,
         };
-        commandLine.Bind(command, parsed => new Options(
+        return commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(models) ?? [], parsed.GetValue(scan), parsed.GetValue(yes),
             parsed.GetValue(licence) ?? ""), (options, session) => RunAsync(options, session, commandLine.Machine));
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
@@ -137,8 +135,7 @@ internal static class AdoptLocalModelsCommand
         var isNamed = options.Models.Length > 0;
         var shouldAsk = session.CanAsk && !options.Yes;
         if (!shouldAsk && !isNamed && !options.Yes)
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 "specify the models to share, or use --yes to share all that need more copies; 'weightswarm adopt " +
                 "--scan' lists them");
         rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);

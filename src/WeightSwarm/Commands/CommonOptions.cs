@@ -37,12 +37,6 @@ internal static class CommonOptions
         return option;
     }
 
-    public static Option<ulong> WithSizeParser(Option<ulong> option)
-    {
-        option.CustomParser = ParseSize;
-        return option;
-    }
-
     /// <summary>The --deadline option, in seconds; 0 if omitted.</summary>
     public static Option<ulong> Deadline() => new("--deadline")
     {

@@ -9,11 +9,8 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh or fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print a shell completion script")
-        {
-            shell,
-        };
-        commandLine.Bind(command, parsed => parsed.GetRequiredValue(shell), (name, session) =>
+        var command = new Command("completion", "Print a shell completion script") { shell };
+        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(shell), (name, session) =>
         {
             var program = CommandHelpInfo.From(commandLine.Root);
             return Print(session, "completion", "script", name switch
@@ -23,16 +20,14 @@ internal static class CompletionCommand
                 _ => FishCompletion.Generate(program),
             });
         });
-        return command;
     }
 
     public static Command CreateManual(CommandLine commandLine)
     {
         var command = new Command("manual", "Print the manual page, for 'man -l -'");
-        commandLine.Bind(command, session => Print(
+        return commandLine.Bind(command, session => Print(
             session, "manual", "page",
             ManualPage.Generate(CommandHelpInfo.From(commandLine.Root), VersionCommand.ProgramVersion)));
-        return command;
     }
 
     private static Task<ExitCode> Print(CliSession session, string schema, string field, string text)

@@ -21,10 +21,13 @@ internal static class ConfigCommand
     {
         var command = new Command("config", "Show all settings and their sources")
         {
-            CreateShow(commandLine), CreateCheck(commandLine), CreateReload(commandLine), CreateSample(commandLine),
+            CreateShow(commandLine), CreateCheck(commandLine),
+            commandLine.Bind(new Command("reload", "Reload the daemon's configuration"), ReloadAsync),
+            commandLine.Bind(
+                new Command("sample", "Print a sample configuration file that documents every setting"),
+                PrintSampleAsync),
         };
-        commandLine.Bind(command, session => ShowAsync(file: null, session));
-        return command;
+        return commandLine.Bind(command, session => ShowAsync(file: null, session));
     }
 
     /// <summary>
@@ -97,8 +100,7 @@ internal static class ConfigCommand
     {
         var file = CreateFileOption();
         var command = new Command("show", "Show all settings and their sources") { file };
-        commandLine.Bind(command, parsed => parsed.GetValue(file), ShowAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(file), ShowAsync);
     }
 
     private static Command CreateCheck(CommandLine commandLine)
@@ -109,21 +111,6 @@ internal static class ConfigCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("check", "Check the configuration and report all errors") { file };
-        commandLine.Bind(command, parsed => parsed.GetValue(file), CheckAsync);
-        return command;
-    }
-
-    private static Command CreateReload(CommandLine commandLine)
-    {
-        var command = new Command("reload", "Reload the daemon's configuration");
-        commandLine.Bind(command, ReloadAsync);
-        return command;
-    }
-
-    private static Command CreateSample(CommandLine commandLine)
-    {
-        var command = new Command("sample", "Print a sample configuration file that documents every setting");
-        commandLine.Bind(command, PrintSampleAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(file), CheckAsync);
     }
 }

@@ -7,16 +7,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network curator add|remove|list</c>: manages the nodes that may add to the catalogue.</summary>
 internal static class CuratorCommand
 {
-    /// <param name="Node">A node id or a prefix of one.</param>
-    /// <param name="Scope">Prefix of model names; empty for all.</param>
-    /// <param name="BudgetBytes">0 for no limit.</param>
-    /// <param name="TermS">Seconds from now; 0 for no expiry.</param>
-    private sealed record AddCuratorOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
-
-    /// <param name="Node">A node id or a prefix of one.</param>
-    /// <param name="SinceMs">Models added from this time on are dropped; 0 drops none.</param>
-    private sealed record RemoveCuratorOptions(string Node, ulong SinceMs);
-
     public static Command Create(CommandLine commandLine)
     {
         var list = new Command("list", "List who may add models and how much each has added");
@@ -36,12 +26,13 @@ internal static class CuratorCommand
             HelpName = "PREFIX",
             DefaultValueFactory = _ => "",
         };
-        var budget = CommonOptions.WithSizeParser(new Option<ulong>("--budget")
+        var budget = new Option<ulong>("--budget")
         {
             Description = "Maximum total size of the curator's active models, such as 2TB; models beyond it are not " +
             "preserved (default: no limit)",
             HelpName = "SIZE",
-        });
+            CustomParser = CommonOptions.ParseSize,
+        };
         var term = new Option<ulong>("--for")
         {
             Description = "How long the node may add models, such as 365d; its models then stay in the catalogue " +
@@ -54,10 +45,13 @@ internal static class CuratorCommand
         {
             node, scope, budget, term,
         };
-        commandLine.Bind(command, parsed => new AddCuratorOptions(
-            parsed.GetRequiredValue(node), parsed.GetValue(scope) ?? "", parsed.GetValue(budget),
-            parsed.GetValue(term)), AddAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new AddCuratorRequest
+        {
+            Node = parsed.GetRequiredValue(node),
+            Scope = parsed.GetValue(scope) ?? "",
+            BudgetBytes = parsed.GetValue(budget),
+            TermS = parsed.GetValue(term),
+        }, AddAsync);
     }
 
     private static Command CreateRemove(CommandLine commandLine)
@@ -72,9 +66,11 @@ internal static class CuratorCommand
         };
         var command = new Command(
             "remove", "Revoke a curator's rights immediately (requires the founder's key)") { node, since };
-        commandLine.Bind(command, parsed => new RemoveCuratorOptions(
-            parsed.GetRequiredValue(node), parsed.GetValue(since)), RemoveAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new RemoveCuratorRequest
+        {
+            Node = parsed.GetRequiredValue(node),
+            SinceMs = parsed.GetValue(since),
+        }, RemoveAsync);
     }
 
     private static Argument<string> CreateNodeArgument() => new("NODE")
@@ -98,23 +94,16 @@ internal static class CuratorCommand
         return Print(session, await daemon.Client.ListCuratorsAsync(new ListCuratorsRequest(), daemon.Unary()));
     }
 
-    private static async Task<ExitCode> AddAsync(AddCuratorOptions options, CliSession session)
+    private static async Task<ExitCode> AddAsync(AddCuratorRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.AddCuratorAsync(new AddCuratorRequest
-        {
-            Node = options.Node,
-            Scope = options.Scope,
-            BudgetBytes = options.BudgetBytes,
-            TermS = options.TermS,
-        }, daemon.Unary()));
+        return Print(session, await daemon.Client.AddCuratorAsync(request, daemon.Unary()));
     }
 
-    private static async Task<ExitCode> RemoveAsync(RemoveCuratorOptions options, CliSession session)
+    private static async Task<ExitCode> RemoveAsync(RemoveCuratorRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.RemoveCuratorAsync(
-            new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
+        var reply = await daemon.Client.RemoveCuratorAsync(request, daemon.Unary());
         session.PrintMessage(
             $"{Plural.Format(reply.TakenOver, "model")} kept under the founder's name, {reply.Dropped} dropped from " +
             "the catalogue; no copies were deleted");

@@ -23,11 +23,10 @@ internal static class DaemonCommand
         var flags = SettingTable.All.Where(setting => setting.Flag.Length > 0).Select(CreateOption).ToList();
         var command = new Command("daemon", "Run a node in the foreground") { config };
         foreach (var flag in flags) command.Options.Add(flag);
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(config), flags
+        return commandLine.Bind(command, parsed => new Options(parsed.GetValue(config), flags
                 .Where(flag => parsed.GetResult(flag) is { Implicit: false })
                 .ToImmutableDictionary(flag => flag.Name, flag => GetValues(parsed.GetResult(flag)!.Tokens))),
             (options, session) => RunAsync(options, session, commandLine.RunDaemon));
-        return command;
     }
 
     /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>

@@ -18,8 +18,7 @@ internal static class DashboardCommand
                 commandLine, "token", "Print a new token for reading /metrics from other machines, replacing the old",
                 "Revoke the /metrics token without creating another", SetTokenAsync),
         };
-        commandLine.Bind(command, ShowAsync);
-        return command;
+        return commandLine.Bind(command, ShowAsync);
     }
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
@@ -64,7 +63,6 @@ internal static class DashboardCommand
     {
         var remove = new Option<bool>("--remove") { Description = removal };
         var command = new Command(name, description) { remove };
-        commandLine.Bind(command, parsed => parsed.GetValue(remove), run);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(remove), run);
     }
 }

@@ -3,25 +3,22 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>decline</c>: adds a rule that stops this node from storing matching models.</summary>
+/// <summary>
+/// <c>decline</c>, <c>declined</c> and <c>accept N</c>: add, list and remove the numbered rules that stop this node
+/// from storing matching models.
+/// </summary>
 internal static class DeclineModelsCommand
 {
-    /// <param name="Licence">Licence pattern; empty for any.</param>
-    /// <param name="LargerThan">Size in bytes; 0 for any.</param>
-    /// <param name="Name">Name pattern; empty for any.</param>
-    /// <param name="Hazard">Hazard label; empty for any.</param>
-    /// <param name="Reason">Free text shown to other nodes.</param>
-    private sealed record Options(string Licence, ulong LargerThan, string Name, string Hazard, string Reason);
-
     public static Command Create(CommandLine commandLine)
     {
         var licence = CreateTextOption(
             "--licence", "PATTERN", "Match by licence: an SPDX identifier, or a pattern such as CC-BY-NC-*");
-        var larger = CommonOptions.WithSizeParser(new Option<ulong>("--larger-than")
+        var larger = new Option<ulong>("--larger-than")
         {
             Description = "Match models larger than SIZE, such as 200GB",
             HelpName = "SIZE",
-        });
+            CustomParser = CommonOptions.ParseSize,
+        };
         var name = CreateTextOption("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
         var hazard = CreateTextOption(
             "--hazard", "LABEL",
@@ -39,27 +36,65 @@ internal static class DeclineModelsCommand
             if (new Option[] { licence, larger, name, hazard }.All(option => result.GetResult(option) is null))
                 result.AddError("specify --licence, --larger-than, --name or --hazard");
         });
-        commandLine.Bind(command, parsed => new Options(
-            parsed.GetValue(licence) ?? "", parsed.GetValue(larger), parsed.GetValue(name) ?? "",
-            parsed.GetValue(hazard) ?? "", parsed.GetValue(reason) ?? ""), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new DeclineRequest
+        {
+            Licence = parsed.GetValue(licence) ?? "",
+            LargerThan = parsed.GetValue(larger),
+            Name = parsed.GetValue(name) ?? "",
+            Hazard = parsed.GetValue(hazard) ?? "",
+            Reason = parsed.GetValue(reason) ?? "",
+        }, DeclineAsync);
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    public static Command CreateDeclined(CommandLine commandLine)
+    {
+        var command = new Command("declined", "List this node's decline rules; each describes models that it must " +
+            "not store, and 'weightswarm accept N' removes one");
+        return commandLine.Bind(command, ListAsync);
+    }
+
+    public static Command CreateAccept(CommandLine commandLine)
+    {
+        var number = new Argument<uint>("N")
+        {
+            Description = "Number of the rule to remove, as listed by 'weightswarm declined'",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                if (uint.TryParse(text, out var value) && value > 0) return value;
+                result.AddError($"'{text}' is not a rule number: 'weightswarm declined' lists the rules");
+                return 0;
+            },
+        };
+        var command = new Command("accept", "Stop declining models (for proposals, see 'proposals accept')") { number };
+        return commandLine.Bind(command, parsed => parsed.GetValue(number), AcceptAsync);
+    }
+
+    private static async Task<ExitCode> DeclineAsync(DeclineRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.DeclineAsync(
-            new DeclineRequest
-            {
-                Licence = options.Licence,
-                LargerThan = options.LargerThan,
-                Name = options.Name,
-                Hazard = options.Hazard,
-                Reason = options.Reason,
-            },
-            daemon.Unary());
-        DeclineRulesReport.Print(
-            "decline", session, reply, text => DeclineRulesReport.WriteNewRule(text, reply));
+        var reply = await daemon.Client.DeclineAsync(request, daemon.Unary());
+        DeclineRulesReport.Print("decline", session, reply, text => DeclineRulesReport.WriteNewRule(text, reply));
+        return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> ListAsync(CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
+        DeclineRulesReport.Print("declined", session, reply, text => DeclineRulesReport.WriteList(text, reply));
+        return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> AcceptAsync(uint number, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = number }, daemon.Unary());
+        DeclineRulesReport.Print("accept", session, reply, text =>
+        {
+            text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
+            if (reply.Rules.Count > 0) DeclineRulesReport.WriteList(text, reply);
+        });
         return ExitCode.Ok;
     }
 

@@ -21,12 +21,9 @@ internal static class DoctorCommand
     /// <param name="NotChecked">Descriptions of what could not be checked.</param>
     private sealed record Findings(IReadOnlyList<TroubleInfo> Diagnostics, IReadOnlyList<string> NotChecked);
 
-    public static Command Create(CommandLine commandLine)
-    {
-        var command = new Command("doctor", "Check this node for problems and suggest fixes");
-        commandLine.Bind(command, session => RunAsync(session, commandLine.Machine));
-        return command;
-    }
+    public static Command Create(CommandLine commandLine) => commandLine.Bind(
+        new Command("doctor", "Check this node for problems and suggest fixes"),
+        session => RunAsync(session, commandLine.Machine));
 
     private static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)
     {

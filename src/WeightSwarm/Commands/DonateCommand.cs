@@ -7,6 +7,7 @@ namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
 /// <c>donate [SIZE [PATH]]</c>: donates disk space, takes it back (size 0), or lists the donated folders.
+/// <c>donations</c> only lists them.
 /// </summary>
 internal static class DonateCommand
 {
@@ -33,7 +34,11 @@ internal static class DonateCommand
         // `donate 500 GB PATH` has a third argument.
         var last = new Argument<string>("LAST") { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         var deadline = CommonOptions.Deadline();
-        var takeOver = CreateTakeOverOption();
+        var takeOver = new Option<bool>("--take-over")
+        {
+            Description = "Take over the donated folder of a lost node, including its models",
+            Arity = ArgumentArity.Zero,
+        };
         var yes = new Option<bool>("--yes", "-y")
         {
             Description = "Give the system service access to PATH without asking (requires sudo)",
@@ -54,13 +59,19 @@ internal static class DonateCommand
                 result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
             if (problem.Length > 0) result.AddError(problem);
         });
-        commandLine.Bind(command, parsed => new Options(
+        return commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(size) is { } given
                 ? DonateArguments.Parse(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
             parsed.GetValue(deadline), parsed.GetValue(takeOver), parsed.GetValue(yes)),
             (options, session) => RunAsync(options, session, commandLine.Machine));
-        return command;
     }
+
+    public static Command CreateDonations(CommandLine commandLine) =>
+        commandLine.Bind(new Command("donations", "List the donated folders"), async session =>
+        {
+            await ListAsync("donations", session);
+            return ExitCode.Ok;
+        });
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
@@ -91,21 +102,21 @@ internal static class DonateCommand
             return await daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call);
         });
 
-    private static Option<bool> CreateTakeOverOption() => new("--take-over")
-    {
-        Description = "Take over the donated folder of a lost node, including its models",
-        Arity = ArgumentArity.Zero,
-    };
-
     private static async Task<ExitCode> ShowAsync(CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
-        DonatedFolderReport.Print("donate", session, reply);
+        var reply = await ListAsync("donate", session);
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
         session.PrintHint($"To take it back: weightswarm donate 0 {path}");
         return ExitCode.Ok;
+    }
+
+    private static async Task<DonationsReply> ListAsync(string schema, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
+        DonatedFolderReport.Print(schema, session, reply);
+        return reply;
     }
 }

@@ -23,13 +23,12 @@ internal static class DrainCommand
                 commandLine, "cancel", "Stop draining, keep the remaining data and recover data from the trash",
                 DrainAction.Cancel),
         };
-        commandLine.Bind(
+        return commandLine.Bind(
             command,
             parsed => new Options(
                 DrainAction.Start, parsed.GetValue(deadline),
                 ShouldConfirm: !parsed.GetValue(yes) && parsed.GetResult(deadline) is null or { Implicit: true }),
             RunAsync);
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
@@ -74,7 +73,6 @@ internal static class DrainCommand
         CommandLine commandLine, string name, string description, DrainAction action)
     {
         var command = new Command(name, description);
-        commandLine.Bind(command, _ => new Options(action, 0, ShouldConfirm: false), RunAsync);
-        return command;
+        return commandLine.Bind(command, _ => new Options(action, 0, ShouldConfirm: false), RunAsync);
     }
 }

@@ -36,8 +36,7 @@ internal static class EnvCommand
         };
         tool.AcceptOnlyFromAmong([.. _tools.Select(one => one.Tool)]);
         var command = new Command("env", "Print environment variables that point tools at this node") { tool };
-        commandLine.Bind(command, parsed => parsed.GetValue(tool), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(tool), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(string? tool, CliSession session)

@@ -62,12 +62,11 @@ internal static class ExportCommand
         {
             model, folder, to, files, copy,
         };
-        commandLine.Bind(command, parsed => new Options(
+        return commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(to),
             parsed.GetValue(folder) is { Length: > 0 } path ? Path.GetFullPath(path) : null,
             CommonOptions.SelectFiles(parsed.GetRequiredValue(model), parsed.GetValue(files)), parsed.GetValue(copy)),
             RunAsync);
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)

@@ -23,8 +23,7 @@ internal static class FindCommand
         {
             query,
         };
-        commandLine.Bind(command, parsed => parsed.GetRequiredValue(query), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(query), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(string query, CliSession session)
@@ -41,8 +40,7 @@ internal static class FindCommand
     {
         // ORG/MODEL is treated as a name even if a folder with that path exists.
         if (Directory.Exists(query) && (query.StartsWith('.') || Path.IsPathRooted(query)))
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 $"'{query}' is a folder: run `weightswarm adopt {ShellQuoting.Quote(query)}` to see whether the " +
                 "network has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };

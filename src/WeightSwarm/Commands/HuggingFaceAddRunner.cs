@@ -21,8 +21,7 @@ internal static class HuggingFaceAddRunner
     {
         string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
         if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
-        throw new CliException(
-            ExitCode.Usage, "usage",
+        throw CliException.Usage(
             file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
                 : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
                     "'weightswarm add --help'");
@@ -36,16 +35,15 @@ internal static class HuggingFaceAddRunner
     public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
     {
         if (arguments.Any(TorrentArgument.IsTorrent))
-            return arguments.Length == 1 ? arguments : throw new CliException(
-                ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
+            return arguments.Length == 1 ? arguments : throw CliException.Usage(
+                "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
             : arguments.Where(
                 argument => !Path.Exists(argument)
                 && (hasHub || HuggingFaceReferenceDetector.IsModelReference(argument)))
                 .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
-        throw new CliException(
-            ExitCode.Usage, "usage",
+        throw CliException.Usage(
             $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
             "be added together");
     }
@@ -146,7 +144,7 @@ internal static class HuggingFaceAddRunner
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, "usage", $"cannot read the list '{file}': {e.Message}");
+            throw CliException.Usage($"cannot read the list '{file}': {e.Message}");
         }
     }
 
@@ -210,8 +208,7 @@ internal static class HuggingFaceAddRunner
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
         if (unsupported is not null)
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
                     : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
                         "files from Hugging Face");

@@ -6,12 +6,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>invite</c>: prints an invite on a line of its own.</summary>
 internal static class InviteCommand
 {
-    public static Command Create(CommandLine commandLine)
-    {
-        var command = new Command("invite", "Print an invite to this node's network");
-        commandLine.Bind(command, RunAsync);
-        return command;
-    }
+    public static Command Create(CommandLine commandLine) =>
+        commandLine.Bind(new Command("invite", "Print an invite to this node's network"), RunAsync);
 
     private static async Task<ExitCode> RunAsync(CliSession session)
     {

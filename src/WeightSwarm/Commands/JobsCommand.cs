@@ -11,12 +11,8 @@ internal static class JobsCommand
         var job = new Argument<string>("JOB") { Description = "Job number or model name" };
         var cancel = new Command("cancel", "Cancel a job and delete its partial download") { job };
         commandLine.Bind(cancel, parsed => parsed.GetRequiredValue(job), CancelAsync);
-        var command = new Command("jobs", "List current downloads and those of the past week")
-        {
-            cancel,
-        };
-        commandLine.Bind(command, ListAsync);
-        return command;
+        var command = new Command("jobs", "List current downloads and those of the past week") { cancel };
+        return commandLine.Bind(command, ListAsync);
     }
 
     private static async Task<ExitCode> ListAsync(CliSession session)

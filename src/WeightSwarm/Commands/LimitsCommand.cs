@@ -19,8 +19,7 @@ internal static class LimitsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        commandLine.Bind(command, ShowAsync);
-        return command;
+        return commandLine.Bind(command, ShowAsync);
     }
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
@@ -74,10 +73,9 @@ internal static class LimitsCommand
             else if (result.GetResult(when) is not null)
                 result.AddError("--when applies only to --up and --down: use --monthly without it");
         });
-        commandLine.Bind(command, parsed => new SetLimitsOptions(
+        return commandLine.Bind(command, parsed => new SetLimitsOptions(
             parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? [], parsed.GetValue(monthly)),
             SetAsync);
-        return command;
     }
 
     private static Command CreateClear(CommandLine commandLine)
@@ -85,8 +83,7 @@ internal static class LimitsCommand
         var when = CreateWhenOption("Remove only the limits that were set with --when TIMES (default: all limits and " +
             "the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
-        commandLine.Bind(command, parsed => parsed.GetValue(when) ?? [], ClearAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(when) ?? [], ClearAsync);
     }
 
     private static Option<string[]> CreateWhenOption(string description) =>

@@ -23,9 +23,8 @@ internal static class LsCommand
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
                 result.AddError("--verify requires --from; use `weightswarm verify` to check this node's data");
         });
-        commandLine.Bind(
+        return commandLine.Bind(
             command, parsed => new Options(parsed.GetValue(from) ?? [], parsed.GetValue(verify)), RunAsync);
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)

@@ -19,8 +19,8 @@ internal static class ModelsToSharePrompt
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         var answer = ReadSelection(session, "Share", rows.Length);
-        return ParseSelection(answer, rows) ?? throw new CliException(
-            ExitCode.Usage, "usage", $"'{answer}' is not a valid selection: nothing was shared");
+        return ParseSelection(answer, rows) ?? throw CliException.Usage(
+            $"'{answer}' is not a valid selection: nothing was shared");
     }
 
     /// <summary>Asks "VERB it?" for one row or "VERB which?" for several, and returns the trimmed answer.</summary>

@@ -11,51 +11,33 @@ internal static class NetworkCommand
     private static readonly TimeSpan _charterTimeout = TimeSpan.FromSeconds(10), _peerTimeout = TimeSpan.FromSeconds(3),
         _dhtTimeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(200);
 
-    private sealed record CreateNetworkOptions(
-        string Name, uint Copies, string Timings, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
-        bool Yes);
-
-    private sealed record JoinNetworkOptions(string Invite, bool Yes, OfferSelection? Offer, IReadOnlyList<string> At);
-
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command(
-            "network", "Show, create, join, change or leave a network")
+        var command = new Command("network", "Show, create, join, change or leave a network")
         {
-            CreateCreate(commandLine), CreateJoin(commandLine), CreateShow(commandLine),
+            CreateCreate(commandLine), CreateJoin(commandLine),
+            commandLine.Bind(new Command("show", "Show the network and its rules"), ShowAsync),
             SetNetworkRulesCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
             OfferModelsCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
-        commandLine.Bind(command, ShowWithHintsAsync);
-        return command;
+        return commandLine.Bind(command, ShowWithHintsAsync);
     }
 
-    private static async Task<ExitCode> CreateAsync(CreateNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> CreateAsync(CreateNetworkRequest request, bool yes, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new CreateNetworkRequest
-        {
-            Name = options.Name,
-            Copies = options.Copies,
-            Pace = options.Timings,
-            Domains = options.Domains,
-            SliceBytes = options.SliceBytes,
-            Private = options.Private,
-            FromCurrent = options.FromCurrent,
-        };
-        var left = options.FromCurrent
-            ? await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetSuccessorWarnings) : null;
+        var left = request.FromCurrent
+            ? await NetworkLeaveCommand.ConfirmAsync(daemon, session, yes, GetSuccessorWarnings) : null;
         session.BeginChange("weightswarm network");
         var reply = await daemon.Client.CreateNetworkAsync(request, daemon.Streaming());
         Print(session, reply, left);
-        if (reply.HasLocalModels) await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: !options.Yes);
+        if (reply.HasLocalModels) await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: !yes);
         return ExitCode.Ok;
     }
 
-    private static async Task<ExitCode> JoinAsync(JoinNetworkOptions options, CliSession session)
+    private static async Task<ExitCode> JoinAsync(JoinNetworkRequest request, bool yes, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer, At = { options.At } };
         NetworkReply reply;
         LeavePreview? left = null;
         session.BeginChange("weightswarm network");
@@ -63,16 +45,16 @@ internal static class NetworkCommand
         {
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
-        catch (RpcException e) when ((options.Yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == "has-network")
+        catch (RpcException e) when ((yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == "has-network")
         {
-            left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetJoinWarnings);
+            left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, yes, GetJoinWarnings);
             request.LeaveCurrent = true;
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
         var waits = session is { Json: false, Terminal.OutIsTerminal: true };
         Print(session, waits ? await WaitForPeersAsync(daemon, session, reply) : reply, left);
         if (reply.HasLocalModels)
-            await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: options is { Yes: false, Offer: null });
+            await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: !yes && request.Offer is null);
         return ExitCode.Ok;
     }
 
@@ -162,11 +144,12 @@ internal static class NetworkCommand
                 "one; with 'node', every node's copy counts (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
-        var slice = CommonOptions.WithSizeParser(new Option<ulong>("--slice")
+        var slice = new Option<ulong>("--slice")
         {
             Description = "Size of the parts that large models are split into, such as 64MiB (default: 1GiB)",
             HelpName = "SIZE",
-        });
+            CustomParser = CommonOptions.ParseSize,
+        };
         var isPrivate = new Option<bool>("--private")
         {
             Description = "Keep models off the public DHT, peer exchange and local discovery; otherwise anyone can " +
@@ -182,12 +165,16 @@ internal static class NetworkCommand
         {
             name, copies, timings, domains, slice, isPrivate, fromCurrent, yes,
         };
-        commandLine.Bind(command, parsed => new CreateNetworkOptions(
-            parsed.GetRequiredValue(name), parsed.GetValue(copies), parsed.GetValue(timings) ?? "",
-            parsed.GetValue(domains) ?? "", parsed.GetValue(slice), parsed.GetValue(isPrivate),
-            parsed.GetValue(fromCurrent), parsed.GetValue(yes)),
-            CreateAsync);
-        return command;
+        return commandLine.Bind(command, (parsed, session) => CreateAsync(new CreateNetworkRequest
+        {
+            Name = parsed.GetRequiredValue(name),
+            Copies = parsed.GetValue(copies),
+            Pace = parsed.GetValue(timings) ?? "",
+            Domains = parsed.GetValue(domains) ?? "",
+            SliceBytes = parsed.GetValue(slice),
+            Private = parsed.GetValue(isPrivate),
+            FromCurrent = parsed.GetValue(fromCurrent),
+        }, parsed.GetValue(yes), session));
     }
 
     private static Command CreateJoin(CommandLine commandLine)
@@ -215,18 +202,12 @@ internal static class NetworkCommand
         {
             invite, at, yes, offer, all, includePrivate,
         };
-        commandLine.Bind(command, parsed => new JoinNetworkOptions(
-            string.Join(' ', parsed.GetRequiredValue(invite)), parsed.GetValue(yes),
-            OfferModelsCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate),
-            parsed.GetValue(at) ?? []), JoinAsync);
-        return command;
-    }
-
-    private static Command CreateShow(CommandLine commandLine)
-    {
-        var command = new Command("show", "Show the network and its rules");
-        commandLine.Bind(command, ShowAsync);
-        return command;
+        return commandLine.Bind(command, (parsed, session) => JoinAsync(new JoinNetworkRequest
+        {
+            Invite = string.Join(' ', parsed.GetRequiredValue(invite)),
+            Offer = OfferModelsCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate),
+            At = { parsed.GetValue(at) ?? [] },
+        }, parsed.GetValue(yes), session));
     }
 
     public static ExitCode Print(CliSession session, NetworkReply reply, LeavePreview? left = null)

@@ -12,8 +12,7 @@ internal static class NetworkLeaveCommand
     {
         var yes = CreateYesOption();
         var command = new Command("leave", "Leave the network; this node keeps all its files") { yes };
-        commandLine.Bind(command, parsed => parsed.GetValue(yes), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(yes), RunAsync);
     }
 
     public static Option<bool> CreateYesOption() =>

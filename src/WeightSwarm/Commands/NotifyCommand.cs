@@ -6,18 +6,13 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>notify</c>: manages the recipients of problem notifications.</summary>
 internal static class NotifyCommand
 {
-    /// <param name="Address">The address as typed.</param>
-    /// <param name="Alive">Send heartbeats instead of problem notifications.</param>
-    private sealed record AddRecipientOptions(string Address, bool Alive);
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("notify", "Show who is notified when a problem needs attention")
         {
             CreateAdd(commandLine), CreateTest(commandLine), CreateRemove(commandLine),
         };
-        commandLine.Bind(command, ShowAsync);
-        return command;
+        return commandLine.Bind(command, ShowAsync);
     }
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
@@ -32,10 +27,9 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    private static async Task<ExitCode> AddAsync(AddRecipientOptions options, CliSession session)
+    private static async Task<ExitCode> AddAsync(AddReceiverRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new AddReceiverRequest { Address = ResolveAddress(options.Address), ForLife = options.Alive };
         NotificationReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
         session.PrintHint("To send a test message: weightswarm notify test");
         return ExitCode.Ok;
@@ -76,9 +70,11 @@ internal static class NotifyCommand
                 "stop",
         };
         var command = new Command("add", "Add a recipient for problem notifications") { address, alive };
-        commandLine.Bind(
-            command, parsed => new AddRecipientOptions(parsed.GetValue(address)!, parsed.GetValue(alive)), AddAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new AddReceiverRequest
+        {
+            Address = ResolveAddress(parsed.GetValue(address)!),
+            ForLife = parsed.GetValue(alive),
+        }, AddAsync);
     }
 
     private static Command CreateTest(CommandLine commandLine)
@@ -86,16 +82,14 @@ internal static class NotifyCommand
         var address = CreateAddressArgument("Test only this recipient (its address or part of it)");
         address.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("test", "Send a test message and show the result") { address };
-        commandLine.Bind(command, parsed => parsed.GetValue(address) ?? "", TestAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(address) ?? "", TestAsync);
     }
 
     private static Command CreateRemove(CommandLine commandLine)
     {
         var address = CreateAddressArgument("Address of the recipient, or a unique part of it");
         var command = new Command("remove", "Remove a recipient") { address };
-        commandLine.Bind(command, parsed => parsed.GetValue(address)!, RemoveAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(address)!, RemoveAsync);
     }
 
     private static Argument<string> CreateAddressArgument(string description) =>

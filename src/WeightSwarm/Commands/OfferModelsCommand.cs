@@ -23,9 +23,8 @@ internal static class OfferModelsCommand
         {
             models, all, includePrivate,
         };
-        commandLine.Bind(
+        return commandLine.Bind(
             command, parsed => ReadSelection(parsed, parsed.GetValue(models), all, includePrivate), RunAsync);
-        return command;
     }
 
     public static (Option<bool> All, Option<bool> IncludePrivate) CreateAllOptions(string name)
@@ -99,8 +98,7 @@ internal static class OfferModelsCommand
         CatalogueSubmissionReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
         session.PrintMessage(CatalogueSubmissionReport.DescribeAudience(network));
         var answer = ModelsToSharePrompt.ReadSelection(session, "Offer", choices.Length);
-        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw new CliException(
-            ExitCode.Usage, "usage",
+        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw CliException.Usage(
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
             "again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);

@@ -25,8 +25,8 @@ internal static class OpenDashboardCommand
         var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
         var command = new Command(
             "open", "Open the dashboard in a browser, signed in so you can make changes") { print };
-        commandLine.Bind(command, (parsed, session) => RunAsync(parsed.GetValue(print), session, commandLine.Machine));
-        return command;
+        return commandLine.Bind(
+            command, (parsed, session) => RunAsync(parsed.GetValue(print), session, commandLine.Machine));
     }
 
     private static async Task<ExitCode> RunAsync(bool printOnly, CliSession session, HostMachine machine)

@@ -11,13 +11,12 @@ internal static class PasswordPrompt
     {
         if (!session.Terminal.InIsTerminal)
             return await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation)
-                ?? throw new CliException(
-                    ExitCode.Usage, "usage",
+                ?? throw CliException.Usage(
                     "no password was given on standard input: run the command on a terminal (in a container, with " +
                     "exec -it), or pipe the password into it");
         var password = await AskAsync(session, "New password: ");
-        return password == await AskAsync(session, "Repeat it: ") ? password : throw new CliException(
-            ExitCode.Usage, "usage", "the two passwords differ, so nothing was changed: run the command again");
+        return password == await AskAsync(session, "Repeat it: ") ? password : throw CliException.Usage(
+            "the two passwords differ, so nothing was changed: run the command again");
     }
 
     private static async Task<string> AskAsync(CliSession session, string prompt)

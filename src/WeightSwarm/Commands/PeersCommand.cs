@@ -6,12 +6,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>peers</c>: lists the known peers and bans.</summary>
 internal static class PeersCommand
 {
-    public static Command Create(CommandLine commandLine)
-    {
-        var command = new Command("peers", "List the other nodes in the network");
-        commandLine.Bind(command, RunAsync);
-        return command;
-    }
+    public static Command Create(CommandLine commandLine) =>
+        commandLine.Bind(new Command("peers", "List the other nodes in the network"), RunAsync);
 
     private static async Task<ExitCode> RunAsync(CliSession session)
     {

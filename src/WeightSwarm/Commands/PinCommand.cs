@@ -16,8 +16,7 @@ internal static class PinCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("pin", "Keep a whole copy of a model in this node's donated space") { model };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(model) ?? "", Pin: true), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new Options(parsed.GetValue(model) ?? "", Pin: true), RunAsync);
     }
 
     public static Command CreateUnpin(CommandLine commandLine)
@@ -27,8 +26,7 @@ internal static class PinCommand
         {
             model,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model), Pin: false), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model), Pin: false), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)

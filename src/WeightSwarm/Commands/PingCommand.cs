@@ -12,9 +12,6 @@ internal static class PingCommand
 {
     private const ulong DefaultSeconds = 5, MaxSeconds = 86_400;
 
-    /// <param name="Seconds">The timeout; 0 for the default.</param>
-    private sealed record Options(ulong Seconds);
-
     public static Command Create(CommandLine commandLine)
     {
         var timeout = new Option<ulong>("--timeout")
@@ -27,13 +24,12 @@ internal static class PingCommand
         {
             timeout,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetValue(timeout)), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(timeout), RunAsync);
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(ulong requestedSeconds, CliSession session)
     {
-        var seconds = options.Seconds == 0 ? DefaultSeconds : Math.Min(options.Seconds, MaxSeconds);
+        var seconds = requestedSeconds == 0 ? DefaultSeconds : Math.Min(requestedSeconds, MaxSeconds);
         try
         {
             using var daemon = await session.ConnectAsync();

@@ -7,10 +7,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>plan</c>: shows what this node plans to do with each model slice, and why.</summary>
 internal static class PlanCommand
 {
-    /// <param name="WhatIf">A scenario to simulate; empty for the current plan.</param>
-    /// <param name="Seed">Random seed for the scenario.</param>
-    private sealed record Options(string WhatIf, ulong Seed);
-
     public static Command Create(CommandLine commandLine)
     {
         var whatIf = new Option<string>("--what-if")
@@ -32,24 +28,22 @@ internal static class PlanCommand
             HelpName = "N",
             DefaultValueFactory = _ => 1,
         };
-        var command = new Command("plan", "Show what this node will do next, and why")
-        {
-            whatIf, seed,
-        };
-        commandLine.Bind(
-            command, parsed => new Options(parsed.GetValue(whatIf) ?? "", parsed.GetValue(seed)), RunAsync);
-        return command;
+        var command = new Command("plan", "Show what this node will do next, and why") { whatIf, seed };
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(whatIf) is { Length: > 0 } scenario
+            ? SimulateAsync(new WhatIfRequest { Question = scenario, Seed = parsed.GetValue(seed) }, session)
+            : ShowAsync(session));
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> SimulateAsync(WhatIfRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        if (options.WhatIf.Length > 0)
-        {
-            var request = new WhatIfRequest { Question = options.WhatIf, Seed = options.Seed };
-            WhatIfPlanPrinter.Print(session, await daemon.Client.WhatIfAsync(request, daemon.Unary()));
-            return ExitCode.Ok;
-        }
+        WhatIfPlanPrinter.Print(session, await daemon.Client.WhatIfAsync(request, daemon.Unary()));
+        return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> ShowAsync(CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.PlanAsync(new PlanRequest(), daemon.Unary());
         session.Print("plan",
             json =>
@@ -71,8 +65,7 @@ internal static class PlanCommand
         json.WriteNumber("bytes", line.Bytes);
         json.WriteString("urgency", line.Urgency);
         json.WriteString("reason", line.Reason);
-        if (line.DueInMs < 0) json.WriteNull("due_in_ms");
-        else json.WriteNumber("due_in_ms", line.DueInMs);
+        json.WriteNullable("due_in_ms", line.DueInMs < 0 ? null : line.DueInMs);
     }
 
     private static void WriteText(TextOutput text, PlanReply reply)

@@ -7,22 +7,13 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>proposals</c>: lists, accepts or refuses members' requests to add models to the catalogue.</summary>
 internal static class ProposalsCommand
 {
-    /// <param name="Model">Name, name@revision or info-hash.</param>
-    /// <param name="Copies">0 for the proposed number.</param>
-    private sealed record AcceptProposalOptions(string Model, uint Copies);
-
-    /// <param name="Model">Name, name@revision or info-hash.</param>
-    /// <param name="Reason">Shown to the proposer.</param>
-    private sealed record RefuseProposalOptions(string Model, string Reason);
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("proposals", "List, accept or refuse proposed models")
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
-        commandLine.Bind(command, ListAsync);
-        return command;
+        return commandLine.Bind(command, ListAsync);
     }
 
     private static Command CreateAccept(CommandLine commandLine)
@@ -33,10 +24,11 @@ internal static class ProposalsCommand
         {
             model, copies,
         };
-        commandLine.Bind(
-            command, parsed => new AcceptProposalOptions(parsed.GetRequiredValue(model), parsed.GetValue(copies)),
-            AcceptAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new AcceptProposalRequest
+        {
+            Model = parsed.GetRequiredValue(model),
+            Copies = parsed.GetValue(copies),
+        }, AcceptAsync);
     }
 
     private static Command CreateRefuse(CommandLine commandLine)
@@ -52,9 +44,11 @@ internal static class ProposalsCommand
         {
             model, reason,
         };
-        commandLine.Bind(command, parsed => new RefuseProposalOptions(
-            parsed.GetRequiredValue(model), parsed.GetRequiredValue(reason)), RefuseAsync);
-        return command;
+        return commandLine.Bind(command, parsed => new RefuseProposalRequest
+        {
+            Model = parsed.GetRequiredValue(model),
+            Reason = parsed.GetRequiredValue(reason),
+        }, RefuseAsync);
     }
 
     private static async Task<ExitCode> ListAsync(CliSession session)
@@ -63,22 +57,20 @@ internal static class ProposalsCommand
         return Print(session, await daemon.Client.ProposalsAsync(new ProposalsRequest(), daemon.Unary()));
     }
 
-    private static async Task<ExitCode> AcceptAsync(AcceptProposalOptions options, CliSession session)
+    private static async Task<ExitCode> AcceptAsync(AcceptProposalRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.AcceptProposalAsync(
-            new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
+        var reply = await daemon.Client.AcceptProposalAsync(request, daemon.Unary());
         session.PrintMessage(
-            $"{options.Model} is now in the catalogue; 'weightswarm health {ShellQuoting.Quote(options.Model)}' " +
+            $"{request.Model} is now in the catalogue; 'weightswarm health {ShellQuoting.Quote(request.Model)}' " +
             "shows its copies");
         return Print(session, reply);
     }
 
-    private static async Task<ExitCode> RefuseAsync(RefuseProposalOptions options, CliSession session)
+    private static async Task<ExitCode> RefuseAsync(RefuseProposalRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.RefuseProposalAsync(
-            new RefuseProposalRequest { Model = options.Model, Reason = options.Reason }, daemon.Unary()));
+        return Print(session, await daemon.Client.RefuseProposalAsync(request, daemon.Unary()));
     }
 
     private static ExitCode Print(CliSession session, ProposalsReply reply)

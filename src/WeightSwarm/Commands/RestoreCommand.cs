@@ -36,8 +36,7 @@ internal static class RestoreCommand
         {
             if (syntax.Validate(result) is { } problem) result.AddError(problem);
         });
-        commandLine.Bind(command, syntax.Read, RunAsync);
-        return command;
+        return commandLine.Bind(command, syntax.Read, RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)

@@ -20,7 +20,6 @@ internal static class ServiceCommand
 
     private static async Task<ExitCode> InstallAsync(InstallOptions options, CliSession session, HostMachine machine)
     {
-        RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
         if (options.DryRun)
         {
@@ -44,18 +43,11 @@ internal static class ServiceCommand
 
     private static async Task<ExitCode> UninstallAsync(CliSession session, HostMachine machine)
     {
-        RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
         await installer.RemoveServiceAsync();
         var code = await PrintStatusAsync(session, installer);
         installer.RemoveProgram();
         return code;
-    }
-
-    private static Task<ExitCode> StatusAsync(CliSession session, HostMachine machine)
-    {
-        RejectStateOption(session);
-        return PrintStatusAsync(session, CreateInstaller(session, machine));
     }
 
     private static Command CreateInstall(CommandLine commandLine)
@@ -78,40 +70,34 @@ internal static class ServiceCommand
         {
             folders, reads, dryRun, noStart,
         };
-        commandLine.Bind(command, parsed => new InstallOptions(
+        return commandLine.Bind(command, parsed => new InstallOptions(
             ToAbsolute(parsed.GetValue(folders)), ToAbsolute(parsed.GetValue(reads)), parsed.GetValue(dryRun),
             parsed.GetValue(noStart)),
             (options, session) => InstallAsync(options, session, commandLine.Machine));
-        return command;
     }
 
     private static Command CreateUninstall(CommandLine commandLine)
     {
         var command = new Command(
             "uninstall", "Stop and remove the service, keeping its state and donated data (requires root)");
-        commandLine.Bind(command, session => UninstallAsync(session, commandLine.Machine));
-        return command;
+        return commandLine.Bind(command, session => UninstallAsync(session, commandLine.Machine));
     }
 
-    private static Command CreateStatus(CommandLine commandLine)
-    {
-        var command = new Command("status", "Show whether the service is installed, enabled and running");
-        commandLine.Bind(command, session => StatusAsync(session, commandLine.Machine));
-        return command;
-    }
+    private static Command CreateStatus(CommandLine commandLine) => commandLine.Bind(
+        new Command("status", "Show whether the service is installed, enabled and running"),
+        session => PrintStatusAsync(session, CreateInstaller(session, commandLine.Machine)));
 
     private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];
 
-    private static ServiceInstaller CreateInstaller(CliSession session, HostMachine machine) =>
-        new(machine, session.PrintMessage, session.Cancellation);
-
-    private static void RejectStateOption(CliSession session)
+    /// <exception cref="CliException"><c>--state</c> was given.</exception>
+    private static ServiceInstaller CreateInstaller(CliSession session, HostMachine machine)
     {
-        if (session.StateOption is null) return;
-        throw new CliException(ExitCode.Usage, "usage",
-            $"--state '{session.StateOption}' does not apply to the service, which always uses " +
-            $"{SystemdServiceUnit.StateFolder}: leave out --state");
+        if (session.StateOption is not null)
+            throw CliException.Usage(
+                $"--state '{session.StateOption}' does not apply to the service, which always uses " +
+                $"{SystemdServiceUnit.StateFolder}: leave out --state");
+        return new ServiceInstaller(machine, session.PrintMessage, session.Cancellation);
     }
 
     private static async Task<ExitCode> PrintStatusAsync(CliSession session, ServiceInstaller installer)

@@ -36,19 +36,18 @@ internal static class SetNetworkRulesCommand
         {
             copies, domains, makeRoom, model,
         };
-        commandLine.Bind(
+        return commandLine.Bind(
             command,
             parsed => new Options(
                 parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom)),
             (options, session) =>
                 options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
-        return command;
     }
 
     private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
     {
         if (options is { Copies: null, Domains: null, MakeRoom: null })
-            throw CreateUsageError("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
+            throw CliException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
                 "or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
@@ -67,10 +66,10 @@ internal static class SetNetworkRulesCommand
     private static async Task<ExitCode> SetModelAsync(Options options, CliSession session)
     {
         if (options.Domains is not null)
-            throw CreateUsageError("--domains applies to the whole network: leave out --model");
+            throw CliException.Usage("--domains applies to the whole network: leave out --model");
         if (options.MakeRoom is not null)
-            throw CreateUsageError("--make-room applies to the whole network: leave out --model");
-        if (options.Copies is null) throw CreateUsageError("--model requires --copies N or --copies default");
+            throw CliException.Usage("--make-room applies to the whole network: leave out --model");
+        if (options.Copies is null) throw CliException.Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {
             Model = options.Model,
@@ -98,8 +97,6 @@ internal static class SetNetworkRulesCommand
     }
 
     private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64
-        ? copies : throw CreateUsageError(
+        ? copies : throw CliException.Usage(
             $"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
-
-    private static CliException CreateUsageError(string message) => new(ExitCode.Usage, "usage", message);
 }

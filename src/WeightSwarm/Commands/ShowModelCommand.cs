@@ -56,11 +56,10 @@ internal static class ShowModelCommand
             if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))
                 result.AddError("--objects requires --proof");
         });
-        commandLine.Bind(command, parsed => new Options(
+        return commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetValue(magnet),
             ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
             ToAbsolute(parsed.GetValue(objects))), RunAsync);
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
@@ -104,7 +103,7 @@ internal static class ShowModelCommand
         session.PrintMessage($"wrote {file}");
     }
 
-    private static void WriteJson(System.Text.Json.Utf8JsonWriter json, ShowReply reply, Options options)
+    private static void WriteJson(Utf8JsonWriter json, ShowReply reply, Options options)
     {
         ModelJsonFields.WriteObject(json, reply.Model);
         json.WriteWeightMetadata(reply.Facts);

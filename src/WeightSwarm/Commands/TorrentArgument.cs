@@ -26,8 +26,7 @@ internal static class TorrentArgument
     {
         if (!path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
         if (new FileInfo(path).Length > MaxBytes)
-            throw new CliException(
-                ExitCode.Usage, "usage", $"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
+            throw CliException.Usage($"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
         try
         {
             var bytes = File.ReadAllBytes(path);

@@ -27,10 +27,9 @@ internal static class UnshareCommand
         };
         // Not an alias of `withdraw`: cleaning up a disk must not remove a model from the network.
         command.Aliases.Add("rm");
-        commandLine.Bind(
+        return commandLine.Bind(
             command, parsed => new Options(parsed.GetRequiredValue(model), parsed.GetValue(now), parsed.GetValue(yes)),
             RunAsync);
-        return command;
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)

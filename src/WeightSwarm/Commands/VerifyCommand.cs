@@ -14,13 +14,11 @@ internal static class VerifyCommand
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
-        var command = new Command(
-            "verify", "Verify all stored data, or one model, and repair any damage")
+        var command = new Command("verify", "Verify all stored data, or one model, and repair any damage")
         {
             model,
         };
-        commandLine.Bind(command, parsed => parsed.GetValue(model) ?? "", RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetValue(model) ?? "", RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(string model, CliSession session)

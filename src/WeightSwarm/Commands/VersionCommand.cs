@@ -13,12 +13,8 @@ internal static class VersionCommand
     private static string[] Parts => typeof(VersionCommand).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+');
 
-    public static Command Create(CommandLine commandLine)
-    {
-        var command = new Command("version", "Print the version of this program");
-        commandLine.Bind(command, RunAsync);
-        return command;
-    }
+    public static Command Create(CommandLine commandLine) =>
+        commandLine.Bind(new Command("version", "Print the version of this program"), RunAsync);
 
     private static Task<ExitCode> RunAsync(CliSession session)
     {

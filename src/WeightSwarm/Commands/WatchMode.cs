@@ -32,8 +32,7 @@ internal static class WatchMode
     {
         var terminal = session.Terminal;
         if (session.Json || !terminal.OutIsTerminal || terminal.Environment("TERM") == "dumb")
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 "--watch needs a terminal and text output: in scripts, run the command repeatedly without it");
         // The first run fails as it would without --watch.
         var (code, text) = await CaptureAsync(session, render);

@@ -11,8 +11,7 @@ internal static class WhyCommand
         var model = CommonOptions.Model();
         var command = new Command(
             "why", "Explain how a model's copies are counted; show where they are and what happens next") { model };
-        commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(string model, CliSession session)

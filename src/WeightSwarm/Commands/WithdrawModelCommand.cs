@@ -12,8 +12,7 @@ internal static class WithdrawModelCommand
         var command = new Command(
             "withdraw",
             "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
-        commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
-        return command;
+        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(string model, CliSession session)

@@ -9,7 +9,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Cli.Connection;
 
 /// <summary>A gRPC connection to a daemon over the Unix control socket in its state folder.</summary>
-internal sealed class DaemonConnection : IDisposable
+internal sealed class DaemonConnection(
+    GrpcChannel channel, string socketPath, TimeProvider clock, CancellationToken cancellation) : IDisposable
 {
     /// <summary>Error code for a socket that this user may not access.</summary>
     public const string NotPermitted = "daemon-not-permitted";
@@ -17,26 +18,13 @@ internal sealed class DaemonConnection : IDisposable
     // Unary calls are served from the daemon's current state; long operations use streaming calls.
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
-    private readonly GrpcChannel _channel;
-    private readonly TimeProvider _clock;
-    private readonly CancellationToken _cancellation;
-
-    private DaemonConnection(GrpcChannel channel, string socketPath, TimeProvider clock, CancellationToken cancellation)
-    {
-        SocketPath = socketPath;
-        _clock = clock;
-        _cancellation = cancellation;
-        _channel = channel;
-        Client = new V1.Control.ControlClient(_channel);
-    }
-
     /// <summary>
     /// Absolute path of the control socket, or of its folder if this process cannot enter that. The daemon's user owns
     /// both.
     /// </summary>
-    public string SocketPath { get; }
+    public string SocketPath => socketPath;
 
-    public V1.Control.ControlClient Client { get; }
+    public V1.Control.ControlClient Client { get; } = new(channel);
 
     /// <summary>Connects to the daemon. Probes the socket first, to tell a stopped daemon from a failing one.</summary>
     /// <exception cref="CliException">The daemon is unreachable.</exception>
@@ -81,16 +69,16 @@ internal sealed class DaemonConnection : IDisposable
     public CallOptions Unary() => Unary(_timeout);
 
     public CallOptions Unary(TimeSpan timeout) =>
-        new(deadline: _clock.GetUtcNow().UtcDateTime + timeout, cancellationToken: _cancellation);
+        new(deadline: clock.GetUtcNow().UtcDateTime + timeout, cancellationToken: cancellation);
 
     /// <summary>Options for a call made after Ctrl-C: it ignores the cancellation and times out after 10 s.</summary>
     public CallOptions UnaryAfterInterrupt() =>
         Unary(TimeSpan.FromSeconds(10)).WithCancellationToken(CancellationToken.None);
 
     /// <summary>Options for a streaming call, which has no timeout.</summary>
-    public CallOptions Streaming() => new(cancellationToken: _cancellation);
+    public CallOptions Streaming() => new(cancellationToken: cancellation);
 
-    public void Dispose() => _channel.Dispose();
+    public void Dispose() => channel.Dispose();
 
     private static string GetSocketPath(string stateFolder)
     {

@@ -4,17 +4,12 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Cli.Connection;
 
 /// <summary>The user who ran this command through sudo.</summary>
-internal sealed class InvokingSudoUser
+internal sealed class InvokingSudoUser(UnixUser user, Func<string, string?> environment)
 {
-    private readonly Func<string, string?> _environment;
-
     // The variables that the user had before sudo removed most of them. Read at once, because only root can.
     private readonly ImmutableDictionary<string, string> _original = ReadOriginalEnvironment();
 
-    private InvokingSudoUser(UnixUser user, Func<string, string?> environment) =>
-        (User, _environment) = (user, environment);
-
-    public UnixUser User { get; }
+    public UnixUser User => user;
 
     public uint Id => User.Id;
 
@@ -42,9 +37,9 @@ internal sealed class InvokingSudoUser
     {
         "HOME" when Home.Length > 0 => Home,
         "USER" or "LOGNAME" => Name,
-        "PATH" => _original.GetValueOrDefault(name) ?? _environment(name),
+        "PATH" => _original.GetValueOrDefault(name) ?? environment(name),
         "XDG_RUNTIME_DIR" => _original.GetValueOrDefault(name) ?? FormattableString.Invariant($"/run/user/{Id}"),
-        _ => _environment(name) ?? _original.GetValueOrDefault(name),
+        _ => environment(name) ?? _original.GetValueOrDefault(name),
     };
 
     private static uint ParseId(string text) =>

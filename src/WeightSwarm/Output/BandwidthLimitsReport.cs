@@ -47,8 +47,9 @@ internal static class BandwidthLimitsReport
         json.WriteObjects("rules", reply.Rules, (item, rule) =>
         {
             item.WriteStrings("when", rule.When);
-            WriteRate(item, "up_bytes_per_second", rule.HasUp, rule.Up);
-            WriteRate(item, "down_bytes_per_second", rule.HasDown, rule.Down);
+            // 0 means unlimited; null means that this rule sets no rate and the next one applies.
+            item.WriteNullable("up_bytes_per_second", rule.HasUp ? rule.Up : null);
+            item.WriteNullable("down_bytes_per_second", rule.HasDown ? rule.Down : null);
             item.WriteString("from", GetSource(rule));
         });
         WriteInForce(json, "in_force", reply.InForce ?? new LimitsInForce());
@@ -88,14 +89,4 @@ internal static class BandwidthLimitsReport
     private static string GetSource(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
     private static string FormatRate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
-
-    /// <summary>
-    /// Writes a bandwidth rule's rate as JSON: 0 for unlimited, or null if the rule sets none and the next rule
-    /// applies.
-    /// </summary>
-    private static void WriteRate(Utf8JsonWriter json, string name, bool isSet, ulong rate)
-    {
-        if (isSet) json.WriteNumber(name, rate);
-        else json.WriteNull(name);
-    }
 }

@@ -57,8 +57,7 @@ internal static class DeclineRulesReport
     {
         json.WriteNumber("number", rule.Number);
         json.WriteOptional("licence", rule.Licence);
-        if (rule.LargerThan > 0) json.WriteNumber("larger_than_bytes", rule.LargerThan);
-        else json.WriteNull("larger_than_bytes");
+        json.WriteNullable("larger_than_bytes", rule.LargerThan > 0 ? rule.LargerThan : null);
         json.WriteOptional("name", rule.Name);
         json.WriteOptional("hazard", rule.Hazard);
         json.WriteOptional("reason", rule.Reason);

@@ -67,9 +67,12 @@ internal static class JsonOutput
         writer.WriteString(name, value.Length == 0 ? null : value);
 
     /// <summary>Writes a number, or null for 0, which the daemon's replies use for "none".</summary>
-    public static void WriteOptional(this Utf8JsonWriter writer, string name, uint value)
+    public static void WriteOptional(this Utf8JsonWriter writer, string name, uint value) =>
+        writer.WriteNullable(name, value > 0 ? value : null);
+
+    public static void WriteNullable(this Utf8JsonWriter writer, string name, decimal? value)
     {
-        if (value > 0) writer.WriteNumber(name, value);
+        if (value is { } number) writer.WriteNumber(name, number);
         else writer.WriteNull(name);
     }
 

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>Text output of <c>health</c>: which models are safe, and why the others are not.</summary>
-internal sealed class ModelHealthTextReport
+internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider clock)
 {
     private const int MaxShortList = 10;
 
@@ -19,18 +19,9 @@ internal sealed class ModelHealthTextReport
     private static readonly string[] _worstFirst =
         ["lost", "critical", "endangered", UnreachableHolderFormatter.Risk, "thin", "not safe", "safe"];
 
-    private readonly HealthReply _reply;
-    private readonly TimeProvider _clock;
-    private readonly ModelNameFormatter _names;
-    private readonly ILookup<string, string> _fullCommits;
-
-    public ModelHealthTextReport(HealthReply reply, TimeProvider clock)
-    {
-        (_reply, _clock) = (reply, clock);
-        _names = new ModelNameFormatter(reply.Models.Select(model => (model.Name, model.Revision)));
-        _fullCommits = reply.Models.Where(model => model.Extent == "commit")
-            .ToLookup(model => model.Name, model => model.Revision);
-    }
+    private readonly ModelNameFormatter _names = new(reply.Models.Select(model => (model.Name, model.Revision)));
+    private readonly ILookup<string, string> _fullCommits =
+        reply.Models.Where(model => model.Extent == "commit").ToLookup(model => model.Name, model => model.Revision);
 
     /// <summary>
     /// Writes the summary, one row per model, and remarks on the models that are not safe. A terminal gets the worst
@@ -38,23 +29,23 @@ internal sealed class ModelHealthTextReport
     /// </summary>
     public void Write(TextOutput text)
     {
-        var now = _clock.GetUtcNow();
-        if (_reply.CutOff)
+        var now = clock.GetUtcNow();
+        if (reply.CutOff)
             text.Line(
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
-        List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(_reply.Models) : _reply.Models];
+        List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(reply.Models) : reply.Models];
         text.Line(Summarise());
         if (text.IsTerminal && models.Count > MaxRows && GetRisk(models[0]) != "safe")
             text.Line(
                 $"By risk: {string.Join(", ", models.CountBy(GetRisk).Select(risk => $"{risk.Value} {risk.Key}"))}.");
-        if (_reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
+        if (reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (models.Count > 0) WriteTable(text, models);
         var remarks = models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         WriteNotes(text, remarks, "remark", remark => text.Line($"{FormatNames([.. remark])}: {remark.Key}"));
-        SpaceShortfallReport.WriteText(text, _reply.SpaceNeededBytes);
+        SpaceShortfallReport.WriteText(text, reply.SpaceNeededBytes);
         WriteNetworkProblems(text);
         WriteNotes(
             text, models.FindAll(model => model.Missing is not null), "incomplete model",
@@ -64,8 +55,8 @@ internal sealed class ModelHealthTextReport
         WriteNotes(text, [.. tested], "test restore", model => text.Line(
             $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
             + TestRestoreReport.Format(model.LastDrill)));
-        if (_reply.WatchedByOthers > 0)
-            text.Line($"Not shown: {Plural.Format(_reply.WatchedByOthers, "model")} whose copies only other nodes " +
+        if (reply.WatchedByOthers > 0)
+            text.Line($"Not shown: {Plural.Format(reply.WatchedByOthers, "model")} whose copies only other nodes " +
                 "track.");
         if (text.IsWide) WriteBasis(text);
     }
@@ -93,7 +84,7 @@ internal sealed class ModelHealthTextReport
     /// </summary>
     private void WriteNotes<T>(TextOutput text, List<T> notes, string noun, Action<T> write)
     {
-        var shown = _reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;
+        var shown = reply.Models.Count > MaxRows ? text.GetShownCount(notes.Count, MaxNotes) : notes.Count;
         foreach (var note in notes.Take(shown)) write(note);
         if (shown < notes.Count) text.Line($"And {Plural.Format(notes.Count - shown, $"more {noun}")}.");
     }
@@ -101,11 +92,11 @@ internal sealed class ModelHealthTextReport
     private void WriteNetworkProblems(TextOutput text)
     {
         // The remark on a model that cannot be restored has already named its holders.
-        var holders = UnreachableHolderFormatter.ListWithoutPath(_reply.Models.Where(m => m.SlicesUnreachable == 0));
+        var holders = UnreachableHolderFormatter.ListWithoutPath(reply.Models.Where(m => m.SlicesUnreachable == 0));
         if (holders.Count > 0)
             text.Line($"This node cannot reach {UnreachableHolderFormatter.FormatHolders(holders)}: the ports " +
                 "are closed on both sides, and no relay connects them.");
-        foreach (var problem in _reply.Troubles)
+        foreach (var problem in reply.Troubles)
         {
             text.Line();
             text.Line($"{problem.Text}. {problem.Remedy}.");
@@ -115,7 +106,7 @@ internal sealed class ModelHealthTextReport
     /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
-        var changed = _reply.Models.Where(UpstreamStatusFormatter.HasChanged)
+        var changed = reply.Models.Where(UpstreamStatusFormatter.HasChanged)
             .OrderByDescending(m => m.Origin.SinceMs)
             .ToList();
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
@@ -129,17 +120,17 @@ internal sealed class ModelHealthTextReport
 
     private string Summarise()
     {
-        var (all, unsafeCount) = (_reply.Models.Count, _reply.Models.Count(model => GetRisk(model) != "safe"));
-        var incomplete = _reply.Models.Count(model => model.Missing is not null);
+        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => GetRisk(model) != "safe"));
+        var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " It is missing files." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
         var summary = (all, unsafeCount) switch
         {
-            (0, _) when _reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
-            (0, _) when _reply.CutOff => "No models are known yet.",
+            (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
+            (0, _) when reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
-            (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
-            (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
+            (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
+            (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
             _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
         };
@@ -153,11 +144,11 @@ internal sealed class ModelHealthTextReport
 
     private Table BuildTable(IEnumerable<ModelHealth> rows, bool isWide, bool showsWhole)
     {
-        var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
+        var isEstimated = reply.Models.Any(model => model.HasLossWithinAYear);
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
         string[] more = isWide
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
-        string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
+        string[] origin = reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
         string[] whole = showsWhole ? ["?>WHOLE"] : [];
         var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. origin, .. estimate, .. more]);
         foreach (var model in rows)
@@ -192,7 +183,7 @@ internal sealed class ModelHealthTextReport
             yield return DescribeShortfall(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
-        var (name, revision) = _reply.Models.Count > MaxShortList
+        var (name, revision) = reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
         if (MissingFilesFormatter.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
             && !HasFullCommit(model))
@@ -225,12 +216,12 @@ internal sealed class ModelHealthTextReport
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
     {
         if (next.BeginsMs > 0)
-            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}; for now, {next.WaitsFor}";
+            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, clock)}; for now, {next.WaitsFor}";
         if (next.WaitsFor.Length > 0) return $"another copy is queued: {next.WaitsFor}";
         if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
         return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
-            + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, _clock)}");
+            + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, clock)}");
     }
 
     private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
@@ -247,6 +238,6 @@ internal sealed class ModelHealthTextReport
             "least replicated part. A copy is whole if one node holds all of it. The CHECKED column shows this " +
             "node's own copies and recently audited ones. The URL that a model came from (its origin) never counts " +
             "as a copy.");
-        if (_reply.Lifetime is { } lifetime) text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
+        if (reply.Lifetime is { } lifetime) text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
     }
 }

@@ -39,8 +39,7 @@ internal static class OfflineDiskReport
 
     private static string Describe(MissingFileRange range) =>
         $"{range.Path}: bytes {range.Offset}-{range.Offset + range.Bytes - 1} missing " +
-        (range.FirstSlice == range.LastSlice
-            ? $"(part {range.FirstSlice})" : $"(parts {range.FirstSlice}-{range.LastSlice})");
+        $"({DisplayFormatter.FormatSliceRange((uint)range.FirstSlice, (uint)range.LastSlice)})";
 
     private static string GetState(ModelCompletenessReport model, bool verified) => model.Missing switch
     {
@@ -83,8 +82,8 @@ internal static class OfflineDiskReport
         json.WriteOptional("licence", model.Entry?.Licence ?? "");
         json.WriteOptional("source", model.Entry?.Source ?? "");
         json.WriteOptional("origin", model.Entry?.Origin ?? "");
-        WriteSize(json, "bytes", model.Entry?.Bytes);
-        WriteSize(json, "bytes_found", model.PresentBytes);
+        json.WriteNullable("bytes", model.Entry?.Bytes);
+        json.WriteNullable("bytes_found", model.PresentBytes);
         json.WriteString("state", GetState(model, verified));
         json.WriteOptional("problem", model.Problem);
         json.WriteStrings("folders", model.Folders);
@@ -97,11 +96,5 @@ internal static class OfflineDiskReport
         json.WriteString("path", range.Path);
         json.WriteNumber("offset", range.Offset);
         json.WriteNumber("bytes", range.Bytes);
-    }
-
-    private static void WriteSize(Utf8JsonWriter json, string name, long? bytes)
-    {
-        if (bytes is null) json.WriteNull(name);
-        else json.WriteNumber(name, bytes.Value);
     }
 }

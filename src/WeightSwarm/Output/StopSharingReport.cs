@@ -16,8 +16,7 @@ internal static class StopSharingReport
         if (!reply.Deletes) return;
         json.WriteNumber("slices_deleted", reply.SlicesDeleted);
         json.WriteNumber("bytes_deleted", reply.BytesDeleted);
-        if (reply.HasOtherCopies) json.WriteNumber("other_copies", reply.OtherCopies);
-        else json.WriteNull("other_copies");
+        json.WriteNullable("other_copies", reply.HasOtherCopies ? reply.OtherCopies : null);
         json.WriteStrings("pending_folders", reply.PendingFolders);
     }
 

@@ -1,15 +1,13 @@
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>A borderless text table with upper-case headings, easy to read and to parse with awk.</summary>
-internal sealed class Table
+/// <param name="headings">One per column. A '&gt;' prefix right-aligns the column; a '?' prefix lets it be dropped on
+/// a narrow terminal, last column first. The first column identifies the row.</param>
+internal sealed class Table(params string[] headings)
 {
     private readonly List<TableCell[]> _rows = [];
 
-    /// <param name="headings">One per column. A '&gt;' prefix right-aligns the column; a '?' prefix lets it be dropped
-    /// on a narrow terminal, last column first. The first column identifies the row.</param>
-    public Table(params string[] headings) => Columns = [.. headings.Select(TableColumn.Parse)];
-
-    public IReadOnlyList<TableColumn> Columns { get; }
+    public IReadOnlyList<TableColumn> Columns { get; } = [.. headings.Select(TableColumn.Parse)];
 
     public IReadOnlyList<TableCell[]> Rows => _rows;
 
@@ -18,4 +16,21 @@ internal sealed class Table
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
         _rows.Add([.. cells.Select(cell => cell with { Text = DisplayFormatter.ToPrintable(cell.Text) })]);
     }
+}
+
+/// <summary>
+/// A table column with an upper-case heading. A right-aligned column is never wrapped, and an optional one is omitted
+/// if the terminal is too narrow.
+/// </summary>
+internal sealed record TableColumn(string Heading, bool IsRightAligned, bool IsOptional)
+{
+    public static TableColumn Parse(string text)
+    {
+        var heading = text.TrimStart('>', '?');
+        var marks = text[..^heading.Length];
+        return new TableColumn(heading, marks.Contains('>'), marks.Contains('?'));
+    }
+
+    /// <summary>The heading in sentence case, such as "Proposed by".</summary>
+    public string Label => Heading[..1] + Heading[1..].ToLowerInvariant();
 }

@@ -2,8 +2,11 @@ using Spectre.Console;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Writes human-readable lines and tables that fit the terminal, with optional colour.</summary>
-internal sealed class TextOutput
+/// <summary>
+/// Writes human-readable lines and tables that fit the terminal, with optional colour. <c>width</c> is the number of
+/// characters per line; <see cref="int.MaxValue"/> disables wrapping.
+/// </summary>
+internal sealed class TextOutput(TextWriter destination, bool colour, int width = int.MaxValue)
 {
     private const string Indent = "  ";
 
@@ -11,19 +14,9 @@ internal sealed class TextOutput
     private const int MinWrapWidth = 10;
 
     private readonly List<string> _hiddenColumns = [];
-    private readonly TextWriter _destination;
-    private readonly int _width;
 
     // Used only for coloured text: creating the console takes longer than printing a page.
-    private readonly Lazy<IAnsiConsole>? _coloured;
-
-    /// <summary>A <paramref name="width"/> (in columns) of <see cref="int.MaxValue"/> disables wrapping.</summary>
-    public TextOutput(TextWriter destination, bool colour, int width = int.MaxValue)
-    {
-        _destination = destination;
-        _width = width;
-        if (colour) _coloured = new Lazy<IAnsiConsole>(() => CreateColourConsole(destination));
-    }
+    private IAnsiConsole Coloured => field ??= CreateColourConsole(destination);
 
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
@@ -38,7 +31,7 @@ internal sealed class TextOutput
     /// Whether the output goes to a terminal. If not, tables must keep all their columns, because a script may be
     /// parsing them.
     /// </summary>
-    public bool IsTerminal => _width != int.MaxValue;
+    public bool IsTerminal => width != int.MaxValue;
 
     /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>
     public int GetShownCount(int count, int max) => IsTerminal && !IsWide ? Math.Min(count, max) : count;
@@ -49,7 +42,7 @@ internal sealed class TextOutput
         text = Commands?.Complete(text) ?? text;
         var content = text.TrimStart(' ');
         var start = text[..^content.Length];
-        if (TextWrapper.GetWidth(text) <= _width) Write([new TableCell(text, style)]);
+        if (TextWrapper.GetWidth(text) <= width) Write([new TableCell(text, style)]);
         else WriteWrapped(start, content, start + Indent, style);
     }
 
@@ -62,7 +55,7 @@ internal sealed class TextOutput
         var start = $"{label + ":",-12} ";
         value = Commands?.Complete(value) ?? value;
         // An id or path that does not fit beside its label goes on the next line.
-        if (TextWrapper.GetMinWidth(value) <= _width - start.Length)
+        if (TextWrapper.GetMinWidth(value) <= width - start.Length)
         {
             Hanging(start, value);
             return;
@@ -92,21 +85,21 @@ internal sealed class TextOutput
         foreach (var cell in cells)
         {
             var text = DisplayFormatter.ToPrintable(cell.Text);
-            if (_coloured is null || cell.Style is null || text.Length == 0)
+            if (!colour || cell.Style is null || text.Length == 0)
             {
                 plain.Append(text);
                 continue;
             }
-            _destination.Write(plain.ToString());
+            destination.Write(plain.ToString());
             plain.Clear();
-            _coloured.Value.Write(text, cell.Style);
+            Coloured.Write(text, cell.Style);
         }
-        _destination.WriteLine(plain.ToString());
+        destination.WriteLine(plain.ToString());
     }
 
     public void Table(Table table)
     {
-        var layout = new TableLayout(table, IsWide ? int.MaxValue : _width);
+        var layout = new TableLayout(table, IsWide ? int.MaxValue : width);
         foreach (var line in layout.GetLines()) Write(line);
         _hiddenColumns.AddRange(layout.HiddenHeadings.Except(_hiddenColumns));
     }
@@ -119,21 +112,21 @@ internal sealed class TextOutput
 
     private void WriteWrapped(string start, string text, string indent, Style? style = null)
     {
-        foreach (var line in TextWrapper.Wrap(text, Math.Max(MinWrapWidth, _width - indent.Length)))
+        foreach (var line in TextWrapper.Wrap(text, Math.Max(MinWrapWidth, width - indent.Length)))
         {
             Write([start, new TableCell(line, style)]);
             start = indent;
         }
     }
 
-    private static IAnsiConsole CreateColourConsole(TextWriter destination)
+    private static IAnsiConsole CreateColourConsole(TextWriter writer)
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Ansi = AnsiSupport.Yes,
             ColorSystem = ColorSystemSupport.Standard,
             Interactive = InteractionSupport.No,
-            Out = new AnsiConsoleOutput(destination),
+            Out = new AnsiConsoleOutput(writer),
         });
         // Disable the console's own wrapping; text arrives already wrapped.
         console.Profile.Width = short.MaxValue;

@@ -22,35 +22,31 @@ internal static class WhatIfPlanPrinter
             item.WriteString("info_hash_v2", model.InfoHashV2);
             item.WriteNumber("copies_now", model.CopiesNow);
             if (model.HasDrawsLost) item.WriteNumber("draws_lost", model.DrawsLost);
-            WriteOutcome(item, "median", model.Median);
-            WriteOutcome(item, "worst", model.Worst);
+            item.WriteObject("median", model.Median, WriteOutcome);
+            item.WriteObject("worst", model.Worst, WriteOutcome);
         });
-        WriteTotals(json, "median", reply.Median);
-        WriteTotals(json, "worst", reply.Worst);
+        json.WriteObject("median", reply.Median, WriteTotals);
+        json.WriteObject("worst", reply.Worst, WriteTotals);
     }
 
-    private static void WriteOutcome(Utf8JsonWriter json, string name, WhatIfOutcome outcome)
+    private static void WriteOutcome(Utf8JsonWriter json, WhatIfOutcome outcome)
     {
-        json.WriteStartObject(name);
         json.WriteNumber("target_copies", outcome.TargetCopies);
         json.WriteNumber("copies", outcome.Copies);
         json.WriteNumber("copies_repaired", outcome.CopiesRepaired);
         json.WriteString("risk", outcome.Risk);
         json.WriteNumber("bytes_to_copy", outcome.BytesToCopy);
         json.WriteNumber("bytes_unplaced", outcome.BytesUnplaced);
-        json.WriteEndObject();
     }
 
-    private static void WriteTotals(Utf8JsonWriter json, string name, WhatIfTotals totals)
+    private static void WriteTotals(Utf8JsonWriter json, WhatIfTotals totals)
     {
-        json.WriteStartObject(name);
         json.WriteNumber("thin", totals.Thin);
         json.WriteNumber("endangered", totals.Endangered);
         json.WriteNumber("critical", totals.Critical);
         json.WriteNumber("lost", totals.Lost);
         json.WriteNumber("bytes_to_copy", totals.BytesToCopy);
         json.WriteNumber("bytes_unplaced", totals.BytesUnplaced);
-        json.WriteEndObject();
     }
 
     private static void WriteText(TextOutput text, WhatIfReply reply)

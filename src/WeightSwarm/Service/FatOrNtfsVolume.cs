@@ -6,19 +6,13 @@ namespace WeightSwarm.Cli.Service;
 /// A mounted exFAT, FAT or NTFS volume. Its files have no owners of their own, so only its mount options can give the
 /// service access, and only to the whole volume.
 /// </summary>
-internal sealed class FatOrNtfsVolume
+internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken cancellation)
 {
     private const string Fstab = "/etc/fstab";
     private const int AllRights = 0b111_111_111, GroupAll = 0b000_111_000, GroupReadWrite = 0b000_110_000;
 
     // Options that affect file names or safe removal, and so must survive the remount.
     private static readonly string[] _keptOptions = ["iocharset", "codepage", "utf8", "shortname", "flush", "errors"];
-
-    private readonly HostMachine _machine;
-    private readonly CancellationToken _cancellation;
-
-    private FatOrNtfsVolume(HostMachine machine, CancellationToken cancellation) =>
-        (_machine, _cancellation) = (machine, cancellation);
 
     public required string MountPoint { get; init; }
 
@@ -84,8 +78,8 @@ internal sealed class FatOrNtfsVolume
         var fileMode = FindFileMode();
         var shared = FormatOptions(
             serviceGroup.ToString(CultureInfo.InvariantCulture), Owner.Mode | GroupAll, fileMode | GroupReadWrite);
-        var fstab = _machine.ResolvePath(Fstab);
-        var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, _cancellation) : "";
+        var fstab = machine.ResolvePath(Fstab);
+        var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, cancellation) : "";
         CheckCanRemount(table, shared);
         if (await RunAsync("umount", MountPoint) is { Code: not 0 } busy)
             throw new CliException(ExitCode.Refused, "volume-busy",
@@ -129,7 +123,7 @@ internal sealed class FatOrNtfsVolume
     private int FindFileMode() =>
         Options.FirstOrDefault(option => option.StartsWith("fmask=", StringComparison.Ordinal)) is { } mask
             ? ~Convert.ToInt32(mask.Split('=')[1], 8) & AllRights
-        : Directory.EnumerateFiles(_machine.ResolvePath(MountPoint), "*", SearchOption.AllDirectories)
+        : Directory.EnumerateFiles(machine.ResolvePath(MountPoint), "*", SearchOption.AllDirectories)
             .FirstOrDefault() is { } file ? (int)File.GetUnixFileMode(file) & AllRights : Owner.Mode;
 
     private static string FormatMask(int mode) => Convert.ToString(~mode & AllRights, 8).PadLeft(3, '0');
@@ -145,7 +139,7 @@ internal sealed class FatOrNtfsVolume
 
     // Not cancellable: Ctrl-C must not leave the disk unmounted.
     private Task<ExternalProgramResult> RunAsync(string program, params string[] arguments) =>
-        _machine.Run(program, arguments, CancellationToken.None);
+        machine.Run(program, arguments, CancellationToken.None);
 
     /// <summary>Escapes a field of fstab(5), so that a disk's label cannot add fields or lines.</summary>
     private static string Escape(string field) => string.Concat(field.Select(

@@ -4,7 +4,7 @@ namespace WeightSwarm.Cli.Service;
 /// The systemd drop-in file that gives the service access to the user's folders. Upgrades only add lines to it, so
 /// manual edits are kept.
 /// </summary>
-internal sealed class SystemdFolderAccessDropIn
+internal sealed class SystemdFolderAccessDropIn(List<string> lines)
 {
     /// <summary>Path of the drop-in, regardless of how the unit was installed.</summary>
     public const string Path = "/etc/systemd/system/" + SystemdServiceUnit.Name + ".d/folders.conf";
@@ -16,11 +16,7 @@ internal sealed class SystemdFolderAccessDropIn
         [Service]
         """;
 
-    private readonly List<string> _lines;
-
-    private SystemdFolderAccessDropIn(List<string> lines) => _lines = lines;
-
-    public bool IsEmpty => _lines.Count == 0;
+    public bool IsEmpty => lines.Count == 0;
 
     /// <summary>Parses the systemd drop-in file's text; empty text grants access to no folders.</summary>
     public static SystemdFolderAccessDropIn Parse(string text) =>
@@ -35,8 +31,8 @@ internal sealed class SystemdFolderAccessDropIn
 
     public void Add(string line)
     {
-        if (IsEmpty) _lines.AddRange(Header.Split('\n'));
-        if (!_lines.Contains(line)) _lines.Add(line);
+        if (IsEmpty) lines.AddRange(Header.Split('\n'));
+        if (!lines.Contains(line)) lines.Add(line);
     }
 
     /// <summary>
@@ -54,5 +50,5 @@ internal sealed class SystemdFolderAccessDropIn
         }
     }
 
-    public override string ToString() => string.Concat(_lines.Select(line => line + "\n"));
+    public override string ToString() => string.Concat(lines.Select(line => line + "\n"));
 }

@@ -59,7 +59,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
     {
         if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
         var size = DonateArguments.Parse(text, null, null, out var problem);
-        if (problem.Length > 0) throw new CliException(ExitCode.Usage, "usage", problem);
+        if (problem.Length > 0) throw CliException.Usage(problem);
         return size.Bytes == 0 ? null : size;
     }
 
@@ -84,8 +84,7 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
         if (Path.IsPathRooted(answer)) return Path.GetFullPath(answer);
         if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
-            throw new CliException(
-                ExitCode.Usage, "usage", $"'{answer}' is neither a number in the list nor a path that starts with /");
+            throw CliException.Usage($"'{answer}' is neither a number in the list nor a path that starts with /");
         return disks[number - 1] is { HoldsState: false } chosen
             ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";
     }

@@ -16,8 +16,7 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
     {
         if (user is null or SetupOptions.None) return;
         if (!IsService)
-            throw new CliException(
-                ExitCode.Usage, "usage",
+            throw CliException.Usage(
                 $"--user applies only to the system service, not to the daemon for {session.DaemonFolder}");
         var groups = await ListGroupsAsync(user) ?? throw new CliException(
             ExitCode.NotFound, "no-such-user", $"there is no user '{user}' on this machine: check --user");

@@ -45,7 +45,7 @@ internal static class SetupCommand
         {
             invite, at, create, isPrivate, donate, folder, user, singleCopy, yes,
         };
-        commandLine.Bind(command, parsed => new SetupOptions
+        return commandLine.Bind(command, parsed => new SetupOptions
         {
             Invite = parsed.GetValue(invite),
             At = parsed.GetValue(at) ?? [],
@@ -57,7 +57,6 @@ internal static class SetupCommand
             SingleCopy = parsed.GetValue(singleCopy) is { } answer ? answer == "yes" : null,
             Yes = parsed.GetValue(yes),
         }, (options, session) => RunAsync(options, session, commandLine.Machine));
-        return command;
     }
 
     private static Option<string> CreateOption(string name, string helpName, string description)
@@ -105,7 +104,7 @@ internal static class SetupCommand
             { Invite: null, At.Count: > 0 } => "--at requires --invite",
             _ => null,
         };
-        if (conflict is not null) throw new CliException(ExitCode.Usage, "usage", conflict);
+        if (conflict is not null) throw CliException.Usage(conflict);
     }
 
     private static void RequireAnswers(SetupOptions options, StatusReply status)
