@@ -82,8 +82,7 @@ internal static class CatalogueSubmissionSelector
             throw CommandException.Usage(
                 "ambiguous",
                 $"'{name}' is ambiguous and matches " +
-                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
-                $"name one of these");
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(

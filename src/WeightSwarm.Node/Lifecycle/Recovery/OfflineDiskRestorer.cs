@@ -87,8 +87,7 @@ internal sealed class OfflineDiskRestorer(
             throw CommandException.Usage(
                 "ambiguous",
                 $"'{name}' is ambiguous and matches " +
-                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
-                $"name one of these");
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(

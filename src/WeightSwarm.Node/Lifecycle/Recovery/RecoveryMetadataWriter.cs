@@ -33,7 +33,11 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
         var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
         var missingBytes = hasFolder ? 0 : blockBytes;
-        foreach (var (name, bytes) in Render(content, donation, saveFolder, signed))
+        var files = RecoveryMetadataFiles.Render(
+            content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
+            ReadTorrentUnlessCurrent(content, saveFolder),
+            content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
+        foreach (var (name, bytes) in files)
         {
             var path = Path.Combine(folder, name);
             var needed = (bytes.Length + blockBytes - 1) / blockBytes * blockBytes;
@@ -48,13 +52,6 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         !File.Exists(DonatedFolderMarkerFile.GetPath(donation.Path)) || TryWriteFile(
             donation.Id, DonatedFolderStructure.GetReadmePath(donation.Path),
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
-
-    private IEnumerable<(string Name, byte[] Bytes)> Render(
-        ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed) =>
-            RecoveryMetadataFiles.Render(
-        content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
-        ReadTorrentUnlessCurrent(content, saveFolder),
-        content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
 
     private byte[]? ReadTorrentUnlessCurrent(ValidatedModelMetadata content, string saveFolder)
     {

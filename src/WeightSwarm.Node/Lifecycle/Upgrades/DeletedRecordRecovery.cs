@@ -55,13 +55,12 @@ internal static class DeletedRecordRecovery
             if (!File.Exists(database) || ReadSchemaVersion(database) > LastExpiringSchema) return found;
             string[] files = [database, database + "-wal", database + CorruptDatabaseRecovery.CopySuffix];
             foreach (var path in files.Where(File.Exists)) Scan(path, found);
-            return found;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // Opening the store reports or repairs an unreadable database.
-            return found;
         }
+        return found;
     }
 
     private static int ReadSchemaVersion(string database)

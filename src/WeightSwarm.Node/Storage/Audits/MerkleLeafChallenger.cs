@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -6,16 +5,20 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Asks a node for random Merkle leaves of a slice and checks them against the manifest.</summary>
-internal sealed class MerkleLeafChallenger(ProofChallengeExchange exchange, SwarmCoreWorkQueue inbox)
+internal sealed class MerkleLeafChallenger(
+    ProofChallengeExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox)
 {
     private readonly EcdsaVerifier _verifier = new();
 
     /// <summary>Challenges a node, dialling it if necessary, and verifies its response.</summary>
     /// <returns>The verdict and the answer, which is null if none arrived.</returns>
     internal async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
-        NodeId holder, PossessionChallenge challenge, SliceMerkleLeafMap layout, TimeSpan timeout,
-        CancellationToken cancellation)
+        NodeId holder, PossessionChallenge challenge, TimeSpan timeout, CancellationToken cancellation)
     {
+        if (await layouts.GetAsync(challenge.Model, cancellation) is not { } layout)
+            return (new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the model's manifest is unavailable"),
+                null);
+
         var (answer, _) = await exchange.SendAsync(
             holder, challenge.Nonce, challenge.ToMessage(), timeout, cancellation);
         if (answer is null || await inbox.GetNetworkAsync(cancellation) is not { } network)

@@ -11,8 +11,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
 /// Thread-safe.
 /// </summary>
-internal sealed class MerkleLeafMapCache(
-    ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmCoreWorkQueue inbox)
+internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmCoreWorkQueue inbox)
 {
     private const int MaxCached = 64;
 

@@ -30,7 +30,7 @@ internal sealed partial class PossessionProofServer(
         PossessionChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         var snapshot = await inbox.QueryAsync(
-            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new SwarmStateSnapshot(
+            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new LocalSliceStatus(
             core.Network, core.GetReleaseTicketMs(challenge.Model, challenge.Slice),
             core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice)), stopping);
         if (snapshot is null)
@@ -48,7 +48,7 @@ internal sealed partial class PossessionProofServer(
         return PossessionChallengeAnswer.Create(key, snapshot.Network, challenge, state, proofs, snapshot.TicketMs);
     }
 
-    private sealed record SwarmStateSnapshot(NetworkId Network, long TicketMs, bool Advertised);
+    private sealed record LocalSliceStatus(NetworkId Network, long TicketMs, bool Advertised);
 
     /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
     private List<MerkleLeafProof>? Prove(PossessionChallenge challenge)

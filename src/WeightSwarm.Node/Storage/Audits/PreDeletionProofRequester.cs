@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// to make space for it.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
-    MerkleLeafMapCache layouts, MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox,
-    BackgroundFailureHandler failure, ILogger<PreDeletionProofRequester> log)
+    MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,
+    ILogger<PreDeletionProofRequester> log)
     : ProofChallengeSender<CoreOutput.PossessionChallengeRequest>(inbox, failure)
 {
     public const int LeavesPerProof = 3;
@@ -19,21 +19,12 @@ internal sealed partial class PreDeletionProofRequester(
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.PossessionChallengeRequest request, CancellationToken cancellation)
     {
-        var verdict = await ChallengeAsync(request, cancellation);
+        var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
+        var (verdict, _) = await challenger.ChallengeAsync(
+            request.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
         if (verdict.Fault.Length > 0) LogFault(request.Holder.ShortId, request.Slice, verdict.Fault);
         return new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
-    }
-
-    private async Task<ChallengeVerdict> ChallengeAsync(
-        CoreOutput.PossessionChallengeRequest request, CancellationToken cancellation)
-    {
-        if (await layouts.GetAsync(request.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the model's manifest is unavailable");
-        var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
-        var (verdict, _) = await challenger.ChallengeAsync(
-            request.Holder, challenge, layout, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
-        return verdict;
     }
 
     [LoggerMessage(3010, LogLevel.Information, "{Holder} gave no valid proof of possession for slice {Slice}: {Fault}")]

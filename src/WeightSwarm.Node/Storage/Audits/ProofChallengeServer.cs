@@ -13,17 +13,15 @@ internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, Backgrou
     : BackgroundLoop(failure)
     where TChallenge : class
 {
-    private readonly Channel<QueuedChallenge> _queue = Channel.CreateBounded<QueuedChallenge>(
-        new BoundedChannelOptions(maxQueued) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
-
-    private sealed record QueuedChallenge(TChallenge Challenge, NodeId Peer, Action<Frame> Send);
+    private readonly Channel<(TChallenge Challenge, NodeId Peer, Action<Frame> Send)> _queue =
+        Channel.CreateBounded<(TChallenge, NodeId, Action<Frame>)>(
+            new BoundedChannelOptions(maxQueued) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
     /// <summary>Queues a challenge, unless it is malformed, over the peer's rate limit or the queue is full.</summary>
     public void Serve(Challenge message, NodeId peer, Action<Frame> send)
     {
         if (Parse(message) is not { } challenge) return;
-        if (!TryAdmit(challenge, peer) || !_queue.Writer.TryWrite(new QueuedChallenge(challenge, peer, send)))
-            OnRejected(challenge, peer);
+        if (!TryAdmit(challenge, peer) || !_queue.Writer.TryWrite((challenge, peer, send))) OnRejected(challenge, peer);
     }
 
     /// <summary>Parses a challenge; null if it is malformed or asks for too much data.</summary>

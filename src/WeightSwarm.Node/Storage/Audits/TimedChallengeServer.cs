@@ -20,7 +20,7 @@ internal sealed partial class TimedChallengeServer(
 {
     private readonly TimedAuditRateLimiter _budget = new(clock.Time);
 
-    private sealed record SwarmStateSnapshot(NetworkId Network, bool Held, bool PeerHolds);
+    private sealed record LocalSliceStatus(NetworkId Network, bool Held, bool PeerHolds);
 
     protected override TimedHashChallenge? Parse(Challenge message) => TimedHashChallenge.Read(message);
 
@@ -31,7 +31,7 @@ internal sealed partial class TimedChallengeServer(
         TimedHashChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         var snapshot = await inbox.QueryAsync(
-            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new SwarmStateSnapshot(
+            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new LocalSliceStatus(
             core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
             core.View?.Find(challenge.Model)?.Holders
                 .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);

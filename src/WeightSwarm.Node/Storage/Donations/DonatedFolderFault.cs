@@ -100,7 +100,8 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         (error is InvalidDataException ? error.InnerException : error) is { } cause and not JsonException
             ? FromReadError(donation.Path, cause)
             : new(DonatedFolderFaultCause.Away, error.Message,
-                $"{SuggestTakeOver(donation)}; otherwise {SuggestMount(donation)}");
+                $"if this is the disk that you donated, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; " +
+                $"otherwise {SuggestMount(donation)}");
 
     public static DonatedFolderFault FromReadError(string path, Exception error)
     {
@@ -125,9 +126,6 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 
     public static string SuggestTakeOver(long quotaBytes, string path) =>
         $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
-
-    private static string SuggestTakeOver(Donation donation) =>
-        $"if this is the disk that you donated, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
 
     private static string SuggestMount(Donation donation) =>
         $"mount its volume{Container.MountAdvice}; if it is permanently gone, " +

@@ -63,6 +63,19 @@ internal sealed record DonatedFolderMarkerFile(
         }
     }
 
+    /// <summary>Reads a folder's marker; null if there is none or it cannot be read.</summary>
+    internal static DonatedFolderMarkerFile? TryRead(string folder)
+    {
+        try
+        {
+            return Read(folder);
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+
     internal void Write(string folder) => AtomicFile.Write(
         GetPath(folder),
         JsonSerializer.SerializeToUtf8Bytes(this, DonatedFolderMarkerJsonContext.Default.DonatedFolderMarkerFile),

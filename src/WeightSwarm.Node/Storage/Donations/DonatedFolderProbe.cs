@@ -27,17 +27,9 @@ internal sealed class DonatedFolderProbe(NodeId self, IVolumeInspector volumes)
     /// <summary>Returns the id in a folder's marker file; null unless it is readable and names this node.</summary>
     public Guid? ReadOwnId(string folder) => ReadOwnMarker(folder)?.Donation;
 
-    public DonatedFolderMarkerFile? ReadOwnMarker(string folder) => _runner.Run(folder, () =>
-    {
-        try
-        {
-            return DonatedFolderMarkerFile.Read(folder);
-        }
-        catch (InvalidDataException)
-        {
-            return null;
-        }
-    }) is { } marker && marker.Node == self.ToString() ? marker : null;
+    public DonatedFolderMarkerFile? ReadOwnMarker(string folder) =>
+        _runner.Run(folder, () => DonatedFolderMarkerFile.TryRead(folder)) is { } marker
+        && marker.Node == self.ToString() ? marker : null;
 
     private DonatedFolderProbeResult Probe(Donation donation)
     {

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed class DonatedFolderUsageTracker(Guid donation)
 {
     private readonly Lock _lock = new();
-    private long _used;
-    private long _reserved;
-    private long _addedDuringCount;
+    private long _used, _reserved, _addedDuringCount;
     private int _activeCounts;
     private bool _isWritable, _countedPartialWrites;
     private TimeSpan _backoff, _backoffUntil;

@@ -218,8 +218,7 @@ internal sealed class DonationLedger
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
-            return GetStatus(donation) is { IsWritable: true } status
-                && status.MetadataAvailableBytes >= bytes
+            return GetStatus(donation) is { IsWritable: true } status && status.MetadataAvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
     }

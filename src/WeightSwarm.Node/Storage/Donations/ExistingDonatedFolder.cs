@@ -48,7 +48,7 @@ internal sealed record ExistingDonatedFolder(
             if (!Directory.Exists(entry)) continue;
             foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
         }
-        var marker = TryReadMarker(path);
+        var marker = DonatedFolderMarkerFile.TryRead(path) is { Node: not null } valid ? valid : null;
         return new ExistingDonatedFolder(
             path, marker, DonatedFolderStructure.CountBytes(path, cancellation), marker?.CutFiles ?? hasSliceFiles,
             null);
@@ -68,17 +68,5 @@ internal sealed record ExistingDonatedFolder(
             donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
         return DonateResult.Reject(
             DonateOutcome.Unavailable, $"{fault}. `weightswarm restore --from` works without write access");
-    }
-
-    private static DonatedFolderMarkerFile? TryReadMarker(string path)
-    {
-        try
-        {
-            return DonatedFolderMarkerFile.Read(path) is { Node: not null } marker ? marker : null;
-        }
-        catch (InvalidDataException)
-        {
-            return null;
-        }
     }
 }

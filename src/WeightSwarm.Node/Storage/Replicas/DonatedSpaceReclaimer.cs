@@ -26,8 +26,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
     DonatedDataEraser eraser, FileDeduplicator deduplicator, StopSharingModelOperation unsharing,
-    UncataloguedModelEvictor unlisted,
-    ILogger<DonatedSpaceReclaimer> log)
+    UncataloguedModelEvictor unlisted, ILogger<DonatedSpaceReclaimer> log)
 {
     private const int MaxListed = 5;
 

@@ -9,6 +9,7 @@ using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
+using static WeightSwarm.Node.Storage.Replicas.Holdings.ReplicaWorkQueue;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -25,11 +26,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaLoop(
     ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
-    StoredSliceTracker holdings,
-    UserFileSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair, ModelTorrentManager torrents,
-    TorrentEngineEventHandler events,
-    StopSharingModelOperation unsharing, DownloadedModelImporter importer, FileDeduplicator deduplicator,
-    ReplicaStatePoller poller,
+    StoredSliceTracker holdings, UserFileSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair,
+    ModelTorrentManager torrents, TorrentEngineEventHandler events, StopSharingModelOperation unsharing,
+    DownloadedModelImporter importer, FileDeduplicator deduplicator, ReplicaStatePoller poller,
     ReplicaReconciler reconciler, SliceMover mover, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
@@ -62,7 +61,7 @@ internal sealed class ReplicaLoop(
             {
                 // Later pieces must not overtake this event.
                 run = null;
-                queue.Post(new ReplicaWorkQueue.TorrentEventReceived(engineEvent));
+                queue.Post(new TorrentEventReceived(engineEvent));
             }
             else if (run?.TryAppend(piece) != true) queue.Post(run = new VerifiedPieceBatch(piece));
         }
@@ -73,7 +72,7 @@ internal sealed class ReplicaLoop(
         while (true)
         {
             await clock.WaitForPollAsync(_refreshInterval, stopping);
-            queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
+            queue.Post(new PollReplicasRequest());
         }
     }
 
@@ -83,43 +82,40 @@ internal sealed class ReplicaLoop(
         await Task.Yield();
         await foreach (var work in queue.Reader.ReadAllAsync(stopping))
         {
-            if (work is not ReplicaWorkQueue.PollReplicasRequest) poller.OnActivity();
+            if (work is not PollReplicasRequest) poller.OnActivity();
             await DispatchAsync(work, stopping);
         }
     }
 
-    private Task DispatchAsync(ReplicaWorkQueue.WorkItem work, CancellationToken stopping) => work switch
+    private Task DispatchAsync(WorkItem work, CancellationToken stopping) => work switch
     {
-        ReplicaWorkQueue.StartFetchRequest start => StartFetchAsync(start, stopping),
-        ReplicaWorkQueue.StopFetchRequest stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
-        ReplicaWorkQueue.MetadataFetched prepared => fetcher.OnPreparedAsync(prepared, stopping),
-        ReplicaWorkQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
+        StartFetchRequest start => StartFetchAsync(start, stopping),
+        StopFetchRequest stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
+        MetadataFetched prepared => fetcher.OnPreparedAsync(prepared, stopping),
+        PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
         SliceMover.MoveCompleted moved => mover.OnCompletedAsync(moved, stopping),
         UnrecordedSliceScanner.ScanCompleted scanned => scanner.OnScannedAsync(scanned, stopping),
         ChangedFileVerifier.FilesVerified verified => inPlace.OnVerifiedAsync(verified, stopping),
-        ReplicaWorkQueue.AuditFailed audit => repair.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
-        ReplicaWorkQueue.QueuedCallback call => CompleteAsync(call.Done, call.Run(stopping)),
-        ReplicaWorkQueue.TorrentEventReceived engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
+        AuditFailed audit => repair.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
+        QueuedCallback call => CompleteAsync(call.Done, call.Run(stopping)),
+        TorrentEventReceived engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
-        ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
-        ReplicaWorkQueue.FilesCompared compared => deduplicator.OnComparedAsync(compared, stopping),
-        ReplicaWorkQueue.TrashSliceRequest request => MoveToTrashAsync(request, stopping),
-        ReplicaWorkQueue.EvictSliceRequest evict => EvictAsync(evict, stopping),
-        ReplicaWorkQueue.SliceChecked found =>
-            CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
-        ReplicaWorkQueue.SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
-        ReplicaWorkQueue.ImportDownloadRequest ingest =>
-            CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
-        ReplicaWorkQueue.ReconcileReplicasRequest reconcile =>
-            CompleteAsync(reconcile.Done, poller.ReconcileAsync(stopping)),
-        ReplicaWorkQueue.SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
-        ReplicaWorkQueue.RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),
-        ReplicaWorkQueue.StopSharingRequest unshare =>
+        SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
+        FilesCompared compared => deduplicator.OnComparedAsync(compared, stopping),
+        TrashSliceRequest request => MoveToTrashAsync(request, stopping),
+        EvictSliceRequest evict => EvictAsync(evict, stopping),
+        SliceChecked found => CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
+        SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
+        ImportDownloadRequest ingest => CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
+        ReconcileReplicasRequest reconcile => CompleteAsync(reconcile.Done, poller.ReconcileAsync(stopping)),
+        SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
+        RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),
+        StopSharingRequest unshare =>
             CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
-        ReplicaWorkQueue.CancelDrainRequest end => EndDrain(end),
-        ReplicaWorkQueue.CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
-        ReplicaWorkQueue.DialBackRequested called => DialBackAsync(called, stopping),
-        ReplicaWorkQueue.PollReplicasRequest => poller.RunAsync(stopping),
+        CancelDrainRequest end => EndDrain(end),
+        CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
+        DialBackRequested called => DialBackAsync(called, stopping),
+        PollReplicasRequest => poller.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of work item"),
     };
 
@@ -139,20 +135,20 @@ internal sealed class ReplicaLoop(
 
     // The planner may act on a new catalogue entry before the next poll sees it, so fetches and deletions reconcile
     // their model first.
-    private async Task StartFetchAsync(ReplicaWorkQueue.StartFetchRequest start, CancellationToken stopping)
+    private async Task StartFetchAsync(StartFetchRequest start, CancellationToken stopping)
     {
         await reconciler.RunAsync(start.Model, stopping);
         if (queue.IsStale(start.Model, start.Sequence)) holdings.PublishFailed(start.Model, start.Slice);
         else await fetcher.StartFetchAsync(start.Model, start.Slice, stopping);
     }
 
-    private async Task MoveToTrashAsync(ReplicaWorkQueue.TrashSliceRequest request, CancellationToken stopping)
+    private async Task MoveToTrashAsync(TrashSliceRequest request, CancellationToken stopping)
     {
         await reconciler.RunAsync(request.Release.Model, stopping);
         if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
     }
 
-    private async Task EvictAsync(ReplicaWorkQueue.EvictSliceRequest evict, CancellationToken stopping)
+    private async Task EvictAsync(EvictSliceRequest evict, CancellationToken stopping)
     {
         await reconciler.RunAsync(evict.Model, stopping);
         if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
@@ -161,14 +157,14 @@ internal sealed class ReplicaLoop(
         holdings.PublishEvictionEnded(evict.Model, evict.Slice);
     }
 
-    private async Task DialBackAsync(ReplicaWorkQueue.DialBackRequested called, CancellationToken stopping)
+    private async Task DialBackAsync(DialBackRequested called, CancellationToken stopping)
     {
         // The caller may be behind NAT too.
         await engine.Engine.PreferUtpAsync(stopping);
         await torrents.ConnectAsync(called.Model, called.Address, stopping);
     }
 
-    private Task EndDrain(ReplicaWorkQueue.CancelDrainRequest end)
+    private Task EndDrain(CancelDrainRequest end)
     {
         end.Done.SetResult(poller.EndDrain());
         return Task.CompletedTask;

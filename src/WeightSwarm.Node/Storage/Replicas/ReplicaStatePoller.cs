@@ -19,10 +19,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
-    ReplicaWarnings warnings,
-    StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes,
-    LostDiskReporter lostDisks, WebSeedFallbackManager origins, SliceTrashBin trash, SliceMover mover,
-    DonatedSpaceReclaimer reclaimer, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
+    ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents,
+    DonatedVolumeMonitor volumes, LostDiskReporter lostDisks, WebSeedFallbackManager origins, SliceTrashBin trash,
+    SliceMover mover, DonatedSpaceReclaimer reclaimer, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
     DeleteModelOperation deletion, StopSharingModelOperation unsharing, UnrecordedSliceScanner scanner, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is

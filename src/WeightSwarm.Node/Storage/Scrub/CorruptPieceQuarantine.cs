@@ -55,11 +55,8 @@ internal sealed partial class CorruptPieceQuarantine(
         if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
         if (!FreeSpace(folder, bytes, status)) throw new IOException("not enough space in the donated folder");
         using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
-            ForEachBlock(source, offset, bytes, (block, at) =>
-            {
-                RandomAccess.Write(target, block, at - offset);
-                return true;
-            });
+            foreach (var (at, block) in ReadBlocks(source, offset, bytes))
+                RandomAccess.Write(target, block.Span, at - offset);
         ledger.AddUsed(status.Donation.Id, bytes);
     }
 
@@ -82,26 +79,22 @@ internal sealed partial class CorruptPieceQuarantine(
             && now.VolumeFreeBytes - now.Donation.ReserveBytes >= bytes;
     }
 
-    private static bool IsAllZeros(SafeFileHandle source, long offset, long bytes)
-    {
-        var empty = true;
-        ForEachBlock(source, offset, bytes, (block, _) => empty = !block.ContainsAnyExcept((byte)0));
-        return empty;
-    }
+    private static bool IsAllZeros(SafeFileHandle source, long offset, long bytes) =>
+        !ReadBlocks(source, offset, bytes).Any(each => each.Block.Span.ContainsAnyExcept((byte)0));
 
-    private static void ForEachBlock(SafeFileHandle source, long offset, long bytes, BlockVisitor visit)
+    // All blocks share one buffer.
+    private static IEnumerable<(long Offset, ReadOnlyMemory<byte> Block)> ReadBlocks(
+        SafeFileHandle source, long offset, long bytes)
     {
         var block = new byte[Math.Min(bytes, 1 << 20)];
         for (var end = offset + bytes; offset < end;)
         {
             var read = RandomAccess.Read(source, block.AsSpan(0, (int)Math.Min(end - offset, block.Length)), offset);
-            if (read == 0 || !visit(block.AsSpan(0, read), offset)) return;
+            if (read == 0) yield break;
+            yield return (offset, block.AsMemory(0, read));
             offset += read;
         }
     }
-
-    // Returns whether to continue.
-    private delegate bool BlockVisitor(ReadOnlySpan<byte> block, long offset);
 
     [LoggerMessage(2065, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
     private partial void LogNotQuarantined(string what, string problem);

@@ -18,9 +18,8 @@ internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken ca
 /// </summary>
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
-    DiskReadSpeedTracker speed, NodeKey key,
-    ScrubStateStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock,
-    BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
+    DiskReadSpeedTracker speed, NodeKey key, ScrubStateStore store, DonationLedger ledger,
+    ScrubTimingsProvider getTimings, Clock clock, BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
     : BackgroundLoop(failure)
 {
     private const long PauseMs = 5_000;

@@ -19,8 +19,8 @@ internal static class ScrubSyscalls
     /// <summary>Opens a file for reading. Returns null on failure, with errno in <paramref name="error"/>.</summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool bypassCache, out int error)
     {
-        var flags = LinuxOpenFlags.CloseOnExec | LinuxOpenFlags.NonBlocking | (bypassCache
-            ? LinuxOpenFlags.Current.Direct : 0)
+        var flags = LinuxOpenFlags.CloseOnExec | LinuxOpenFlags.NonBlocking
+            | (bypassCache ? LinuxOpenFlags.Current.Direct : 0)
             | (followLinks ? 0 : LinuxOpenFlags.Current.NoFollow);
         var descriptor = Libc.Open(path, flags, 0);
         error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;

@@ -10,7 +10,6 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal sealed class SliceVerifier
 {
-    private readonly StoredModelSnapshot _model;
     private readonly IScrubReader _reader;
     private readonly int _end;
     private readonly List<BadPiece> _bad = [];
@@ -19,7 +18,7 @@ internal sealed class SliceVerifier
     /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
     public SliceVerifier(StoredModelSnapshot model, int slice, int firstPiece, IScrubReader reader, long startedMs)
     {
-        (_model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
+        (Model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         _end = first + count;
         ArgumentOutOfRangeException.ThrowIfLessThan(firstPiece, first);
@@ -39,19 +38,19 @@ internal sealed class SliceVerifier
             : new SliceVerifier(model, slice, first, reader, nowMs);
     }
 
-    public StoredModelSnapshot Model => _model;
+    public StoredModelSnapshot Model { get; }
     public int Slice { get; }
     public int Piece { get; private set; }
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
     public long StartedMs { get; }
     public bool IsDone => Piece == _end;
-    public SliceVerificationResult Finding => new(_model.Key, Slice, [.. _bad], IsDone)
+    public SliceVerificationResult Finding => new(Model.Key, Slice, [.. _bad], IsDone)
     {
-        Repairs = _model.Repairs,
-        PiecesPerSlice = _model.Content.Entry.PiecesPerSlice,
+        Repairs = Model.Repairs,
+        PiecesPerSlice = Model.Content.Entry.PiecesPerSlice,
     };
 
-    private Metainfo Metainfo => _model.Content.Metainfo;
+    private Metainfo Metainfo => Model.Content.Metainfo;
 
     /// <summary>Reads the next piece. Returns its size and, if it is bad, the fault.</summary>
     public (long Bytes, BadPiece? Bad) VerifyNextPiece()
@@ -65,37 +64,28 @@ internal sealed class SliceVerifier
 
     private BadPiece? VerifyPiece(int piece)
     {
-        if (CheckFile(piece) is { } absent) return absent;
         try
         {
-            return CheckHash(piece);
+            return CheckFile(piece) ?? CheckHash(piece);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return CreateReadFailure(piece, e);
+            return CreateBadPiece(piece, BadPiece.Classify(e), $"cannot be read: {e.Message}");
         }
     }
 
     private BadPiece? CheckFile(int piece)
     {
-        try
-        {
-            var (content, bytes) = _reader.Stat(GetPath(piece), _model.InPlace);
-            if (content == PathEntryKind.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
-            if (content == PathEntryKind.Other)
-                return CreateBadPiece(piece, PieceFault.NotAFile, "is not a regular file");
-            var needed = GetOffset(piece) + Metainfo.GetPieceBytes(piece);
-            return bytes < needed ? CreateBadPiece(piece, PieceFault.Truncated, $"ends after {bytes} bytes") : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return CreateReadFailure(piece, e);
-        }
+        var (content, bytes) = _reader.Stat(GetPath(piece), Model.InPlace);
+        if (content == PathEntryKind.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
+        if (content == PathEntryKind.Other) return CreateBadPiece(piece, PieceFault.NotAFile, "is not a regular file");
+        var needed = GetOffset(piece) + Metainfo.GetPieceBytes(piece);
+        return bytes < needed ? CreateBadPiece(piece, PieceFault.Truncated, $"ends after {bytes} bytes") : null;
     }
 
     private BadPiece? CheckHash(int piece)
     {
-        using var file = _reader.Open(GetPath(piece), _model.InPlace);
+        using var file = _reader.Open(GetPath(piece), Model.InPlace);
         var (offset, left, leafBytes, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
         while (left > 0)
         {
@@ -111,18 +101,15 @@ internal sealed class SliceVerifier
             : CreateBadPiece(piece, PieceFault.HashMismatch, "does not match its hash");
     }
 
-    private BadPiece CreateReadFailure(int piece, Exception e) =>
-        CreateBadPiece(piece, BadPiece.Classify(e), $"cannot be read: {e.Message}");
-
     private BadPiece CreateBadPiece(int piece, PieceFault fault, string description)
     {
-        var file = _model.Files.GetFile(piece);
+        var file = Model.Files.GetFile(piece);
         var detail = FormattableString.Invariant(
-            $"{Path.Combine(_model.Root, file.Path)} {description} (piece {piece}, at byte {GetOffset(piece)})");
+            $"{Path.Combine(Model.Root, file.Path)} {description} (piece {piece}, at byte {GetOffset(piece)})");
         return new BadPiece(piece, fault, file.Path, detail);
     }
 
-    private string GetPath(int piece) => Path.Combine(_model.Root, _model.Files.GetFile(piece).Path);
+    private string GetPath(int piece) => Path.Combine(Model.Root, Model.Files.GetFile(piece).Path);
 
-    private long GetOffset(int piece) => (piece - _model.Files.GetFile(piece).FirstPiece) * Metainfo.PieceLength;
+    private long GetOffset(int piece) => (piece - Model.Files.GetFile(piece).FirstPiece) * Metainfo.PieceLength;
 }

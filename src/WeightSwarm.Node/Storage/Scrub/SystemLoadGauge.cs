@@ -11,31 +11,26 @@ internal interface ISystemLoadGauge
 /// than 40% of the last ten seconds, twice what scrubbing alone may cause. On kernels without that information, it
 /// means a load average above two per processor.
 /// </summary>
-internal sealed class SystemLoadGauge : ISystemLoadGauge
+/// <param name="pressure">A file formatted like /proc/pressure/io.</param>
+/// <param name="loads">A file formatted like /proc/loadavg.</param>
+/// <param name="processors">The number of processors.</param>
+internal sealed class SystemLoadGauge(string pressure, string loads, int processors) : ISystemLoadGauge
 {
     private const double MaxStalled = 40, MaxPerProcessor = 2;
-
-    private readonly string _pressure;
-    private readonly string _loads;
-    private readonly int _processors;
 
     public SystemLoadGauge() : this("/proc/pressure/io", "/proc/loadavg", Environment.ProcessorCount)
     {
     }
 
-    /// <summary>Reads I/O pressure and load average from files formatted like those in /proc.</summary>
-    public SystemLoadGauge(string pressure, string loads, int processors) =>
-        (_pressure, _loads, _processors) = (pressure, loads, processors);
-
     public bool IsBusy => ReadStallPercent() is { } percent
         ? percent > MaxStalled
-        : ParseNumber(ReadFirstLine(_loads), 0) > MaxPerProcessor * _processors;
+        : ParseNumber(ReadFirstLine(loads), 0) > MaxPerProcessor * processors;
 
     // Parses "some avg10=0.13 avg60=…". With measurement disabled, the file exists but cannot be read.
     private double? ReadStallPercent()
     {
         const string prefix = "some avg10=";
-        var line = ReadFirstLine(_pressure);
+        var line = ReadFirstLine(pressure);
         return line.StartsWith(prefix, StringComparison.Ordinal) ? ParseNumber(line, prefix.Length) : null;
     }
 

@@ -5,6 +5,13 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
+/// Two identical files, of which <c>Redundant</c> is to be replaced with a hard link to <c>Kept</c>. <c>KeptBefore</c>
+/// is the kept file's metadata from before they were compared.
+/// </summary>
+internal sealed record DuplicateFilePair(
+    DeduplicationCandidateFile Redundant, DeduplicationCandidateFile Kept, FileMetadata KeptBefore);
+
+/// <summary>
 /// A model file in a donated folder that is eligible for deduplication; it may not exist on disk. <c>Index</c> is its
 /// position in the file list of both the torrent and the manifest.
 /// </summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -8,6 +9,11 @@ using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// Slices whose space must be freed, but which no peer will copy. Only an explicit command deletes them.
+/// </summary>
+internal sealed record BlockedSliceDeletion(SliceDeletionReason Reason, SliceSet Slices);
 
 /// <summary>
 /// This node's data for one loaded model: its folders, the state of its slices and which pieces are present. Every

@@ -7,6 +7,12 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
+/// A model's subfolder of a donated folder that failed to load; its database rows are kept for a retry.
+/// <c>UnreadablePath</c> is a file that this process may not read, or null if the whole donated folder was unavailable.
+/// </summary>
+internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
+
+/// <summary>
 /// The loaded models, by id. Only <see cref="ReplicaLoop"/> modifies the table. Any thread may read it, to answer
 /// audits and status queries.
 /// </summary>
@@ -66,8 +72,7 @@ internal sealed class ReplicaTable
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
     /// <summary>Returns a model's catalogue entry, manifest and .torrent; null if the model is not loaded.</summary>
-    public ValidatedModelMetadata? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
-        ? replica.Content : null;
+    public ValidatedModelMetadata? GetContent(Hash256 model) => Models.GetValueOrDefault(model)?.Content;
 
     public (bool Held, bool Trash) GetSliceState(Hash256 model, int slice)
     {
@@ -129,8 +134,7 @@ internal sealed class ReplicaTable
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
     public void Read(Hash256 model, int file, long offset, Span<byte> buffer)
     {
-        if (!Models.TryGetValue(model, out var replica))
-            throw new IOException($"the model {model} is not stored on this node");
+        var replica = GetLoaded(model);
         Read(replica, replica.Content.Metainfo.Files[file].FirstPiece, offset, buffer);
     }
 
@@ -178,10 +182,12 @@ internal sealed class ReplicaTable
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
     public byte[] ReadPiece(Hash256 model, int piece)
     {
-        if (!Models.TryGetValue(model, out var replica))
-            throw new IOException($"the model {model} is not stored on this node");
+        var replica = GetLoaded(model);
         var bytes = new byte[replica.Content.Metainfo.GetPieceBytes(piece)];
         Read(replica, piece, offset: 0, bytes);
         return bytes;
     }
+
+    private LocalReplica GetLoaded(Hash256 model) =>
+        Models.GetValueOrDefault(model) ?? throw new IOException($"the model {model} is not stored on this node");
 }

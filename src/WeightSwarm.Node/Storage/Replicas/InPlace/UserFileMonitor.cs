@@ -10,7 +10,9 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// inotify(7), or otherwise (a network volume, a renamed ancestor folder) within a minute by polling their metadata.
 /// One change is often followed by another, so the polling interval starts short after a change and then backs off.
 /// </summary>
-internal sealed partial class UserFileMonitor : BackgroundLoop
+internal sealed partial class UserFileMonitor(
+    NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker findings, Clock clock,
+    BackgroundFailureHandler failure, ILogger<UserFileMonitor> log) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _maxPollInterval = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan _minPollInterval = TimeSpan.FromSeconds(1);
@@ -18,22 +20,11 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
 
     private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE from inotify(7)
 
-    private readonly LocalModelFolderStore _models;
-    private readonly ReplicaWorkQueue _queue;
-    private readonly UserFileChangeTracker _findings;
-    private readonly Clock _clock;
-    private readonly ILogger<UserFileMonitor> _log;
     private readonly Dictionary<WatchedFolder, FileSystemWatcher> _watchers = [];
 
     // Folders that could not be watched. They are not retried in this run, because other programs need watches too.
     private readonly ConcurrentDictionary<WatchedFolder, bool> _unwatchable = [];
     private int _moved, _hasLogged;
-
-    public UserFileMonitor(
-        NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker findings, Clock clock,
-        BackgroundFailureHandler failure, ILogger<UserFileMonitor> log)
-        : base(failure) =>
-        (_models, _queue, _findings, _clock, _log) = (store.Models, queue, findings, clock, log);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -44,9 +35,8 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
             var isChanged = CheckFolders();
             // Watchers can silently stop working after a folder is renamed.
             if (isChanged && !wasSignalled) Interlocked.Exchange(ref _moved, 1);
-            wait = wasSignalled
-                ? _minPollInterval : Backoff.Next(wait, _maxPollInterval);
-            await Task.Delay(_minGap, _clock.Time, stopping);
+            wait = wasSignalled ? _minPollInterval : Backoff.Next(wait, _maxPollInterval);
+            await Task.Delay(_minGap, clock.Time, stopping);
             wasSignalled = await WaitForSignalAsync(wait, stopping);
         }
     }
@@ -62,11 +52,11 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
     /// <summary>Waits for a change notification; returns false on timeout.</summary>
     private async Task<bool> WaitForSignalAsync(TimeSpan wait, CancellationToken stopping)
     {
-        using var timeout = new CancellationTokenSource(wait, _clock.Time);
+        using var timeout = new CancellationTokenSource(wait, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
         try
         {
-            await _queue.InPlaceSignals.ReadAsync(linked.Token);
+            await queue.InPlaceSignals.ReadAsync(linked.Token);
             return true;
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
@@ -79,12 +69,12 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
     private bool CheckFolders()
     {
         var isChanged = false;
-        var locals = _models.List().Where(model => model.InPlace).ToList();
+        var locals = store.Models.List().Where(model => model.InPlace).ToList();
         UpdateWatchers(locals);
         foreach (var local in locals)
         {
-            if (_findings.Matches(local.Key, SeededUserFolder.FindChanges(local.Key.Folder, local.Files))) continue;
-            _queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
+            if (findings.Matches(local.Key, SeededUserFolder.FindChanges(local.Key.Folder, local.Files))) continue;
+            queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
             isChanged = true;
         }
         return isChanged;
@@ -116,7 +106,7 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
                 NotifyFilter = NotifyFilters.FileName | NotifyFilters.DirectoryName | NotifyFilters.LastWrite
                     | NotifyFilters.Size | NotifyFilters.Attributes,
             };
-            watcher.Changed += (_, _) => _queue.SignalInPlace();
+            watcher.Changed += (_, _) => queue.SignalInPlace();
             watcher.Created += (_, _) => OnEntryChanged(folder);
             watcher.Deleted += (_, _) => OnEntryChanged(folder);
             watcher.Renamed += (_, _) => OnEntryChanged(folder);
@@ -148,7 +138,7 @@ internal sealed partial class UserFileMonitor : BackgroundLoop
     private void OnEntryChanged(WatchedFolder folder)
     {
         if (folder.Name.Length > 0) Interlocked.Exchange(ref _moved, 1);
-        _queue.SignalInPlace();
+        queue.SignalInPlace();
     }
 
     [LoggerMessage(2045, LogLevel.Warning,

@@ -24,7 +24,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The inputs of a search, compared every second. A change starts the next search early.</summary>
-    private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, TimingProfile Timings);
+    private sealed record DiskSearchInputs(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -58,12 +58,11 @@ internal sealed partial class UnrecordedReplicaFinder(
     private static bool IsSearched(DonatedFolderStatus status) =>
         status.State is DonatedFolderState.Present or DonatedFolderState.Draining;
 
-    private Task<SearchTriggerState> ReadInputsAsync(CancellationToken cancellation)
+    private Task<DiskSearchInputs> ReadInputsAsync(CancellationToken cancellation)
     {
-        var (entries, donations) =
-            (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
+        var (entries, donations) = (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
         return inbox.QueryAsync(
-            core => new SearchTriggerState(
+            core => new DiskSearchInputs(
                 entries, donations, core?.View?.Models.Length ?? 0,
                 core?.Charter?.Policy.Timings ?? TimingProfile.Real),
             cancellation);
