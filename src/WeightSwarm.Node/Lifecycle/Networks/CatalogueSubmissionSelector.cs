@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
 /// A local model that the user may offer to a network's catalogue. <c>Slices</c> counts its verified slices on this
-/// node. <c>Restriction</c> says why it must not be offered unless named explicitly. <c>IsUnshared</c> means that the
-/// user ran <c>unshare</c> on it.
+/// node. A model with a <c>Restriction</c> is offered only if the user names it on the command line. <c>IsUnshared</c>
+/// means that the user ran <c>unshare</c> on it.
 /// </summary>
 internal sealed record CatalogueSubmissionCandidate(
     Entry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);
@@ -29,8 +29,8 @@ internal static class CatalogueSubmissionSelector
     }
 
     /// <summary>
-    /// Returns the local models with the sharing restrictions that they will have once this node leaves its network.
-    /// Models from a private network are marked private, and those removed from its catalogue are marked withdrawn.
+    /// Marks the local models that the next network must not be offered by default, when this node leaves its current
+    /// one: those that the current network has withdrawn, and those that come from it if it is private.
     /// </summary>
     public static IReadOnlyList<CatalogueSubmissionCandidate> ApplyDeparture(
         IReadOnlyList<CatalogueSubmissionCandidate> models, SwarmCore? core)
@@ -58,8 +58,8 @@ internal static class CatalogueSubmissionSelector
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
     /// <summary>
-    /// Returns the catalogue entries to submit if the user chose to submit all local models. Skips withdrawn and
-    /// unshared models and, unless requested, those from a private network.
+    /// Returns the entries to submit for "all local models". Withdrawn and unshared models are always skipped. Models
+    /// from a private network are skipped unless the user included them.
     /// </summary>
     public static IEnumerable<Entry> SelectAll(
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) => models

@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// An invite with what the user must be told about it. <c>At</c> is this node's announced host name, if any, to pass to
+/// An invite, and the notes to print next to it. <c>At</c> is this node's announced host name, if any, to pass to
 /// <c>network join --at</c>: an invite holds only IP addresses. <c>Warning</c> says why the invite may not work from
 /// elsewhere, or is empty.
 /// </summary>

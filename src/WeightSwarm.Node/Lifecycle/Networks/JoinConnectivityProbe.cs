@@ -16,7 +16,7 @@ internal sealed class JoinConnectivityProbe(
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Returns as soon as a member is connected or all dials have failed, and after 5 s at most.</summary>
+    /// <summary>Dials the targets, and waits up to 5 s until a member is connected or all dials have failed.</summary>
     public async Task<JoinOutcome> RunAsync(BootstrapTargets targets, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
@@ -66,7 +66,7 @@ internal sealed class JoinConnectivityProbe(
                 "`weightswarm peers` shows the result.",
             "At least one node of the network must be running and reachable. The sender of the invite can forward " +
                 $"TCP port {port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and " +
-                $"UDP) on their router; then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
+                $"UDP) on their router; you then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",
             $"Alternatively, forward {InviteBuilder.DescribeForwarding(endpoints)} to this machine, and have the " +
                 "sender of the invite run this command with " +
                 $"`--at YOUR-PUBLIC-ADDRESS:{endpoints.OutsidePorts.Gossip}`.",

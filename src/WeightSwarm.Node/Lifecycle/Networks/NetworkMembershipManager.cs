@@ -125,8 +125,8 @@ internal sealed class NetworkMembershipManager(
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new CommandException(
                 CommandExitCode.Refused, "clock-wrong",
-                "this machine's clock disagrees with its network, so the copied catalogue would get wrong dates; set "
-                    + "the clock and try again");
+                "this machine's clock differs from its peers', so the new network's catalogue would get wrong dates; "
+                    + "set the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 

@@ -21,7 +21,6 @@ internal sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel m
     /// <summary>Whether any disk has data where the piece belongs; it is not verified.</summary>
     public bool HasData(int piece) => _sources.Exists(source => source.HasData(piece));
 
-    /// <summary>Whether the given source has the piece with the correct hash.</summary>
     public bool IsIntactIn(FolderPieceReader source, int piece) =>
         source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.GetPieceHashV2(piece);
 

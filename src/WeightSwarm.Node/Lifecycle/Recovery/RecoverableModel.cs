@@ -9,13 +9,13 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// The folders (absolute paths) of one model on any number of donated disks. Reads their recovery metadata: the
-/// catalogue entry, manifest and .torrent stored next to the data. That is untrusted, so reads are bounded, and a file
-/// is used only if it matches its hash in the entry. Signatures are not checked.
+/// One model as found on any number of donated disks; <c>Folders</c> are absolute paths. Each folder has recovery
+/// metadata: a catalogue entry, manifest and .torrent. The metadata is untrusted, so reads are bounded, and a file is
+/// used only if it matches its hash in the entry. Signatures are not checked.
 /// </summary>
 internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>The readable copies of the catalogue entry in the folders; may be empty.</summary>
+    /// <summary>Every readable copy of this model's catalogue entry in <see cref="Folders"/>; may be empty.</summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
     /// <summary>

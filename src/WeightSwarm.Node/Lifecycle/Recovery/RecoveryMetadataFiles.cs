@@ -18,8 +18,8 @@ internal static class RecoveryMetadataFiles
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 
     /// <summary>
-    /// Renders the files, most important first. An empty result for a file means: delete it. A null argument omits its
-    /// files, so any existing version of them is left alone.
+    /// Returns the name and contents of each metadata file, most important first. The caller must delete a file whose
+    /// contents are empty. Files that depend on a null argument are not listed, and so stay as they are on disk.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ValidatedModelMetadata content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,

@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, when it is donated or its disk
-/// returns, and when a stored .torrent has been lost. Polling the folders also answers any
-/// <see cref="DonatedFolderInUseCheck"/>, even while <c>ReplicaLoop</c> is busy.
+/// returns, and when a stored .torrent has been lost. Each poll also shows other daemons that the folders are in use
+/// (<see cref="DonatedFolderInUseCheck"/>), even while <c>ReplicaLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
@@ -64,6 +64,6 @@ internal sealed partial class RecoveryMetadataImportLoop(
                 writer.Write(served.Content, donation.Id, folder, signed: null);
     }
 
-    [LoggerMessage(2851, LogLevel.Warning, "Cannot import the recovery metadata of {Donation}; will retry: {Problem}")]
+    [LoggerMessage(2851, LogLevel.Warning, "Cannot import the model metadata in {Donation}; will retry: {Problem}")]
     private partial void LogFailed(string donation, string problem);
 }

@@ -31,7 +31,10 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder),
         MetadataWriteAttempt> _attempts = new();
 
-    /// <summary>A folder's files are checked when any of these changes. <c>Epoch</c> rises once a day.</summary>
+    /// <summary>
+    /// The inputs of a model's recovery metadata, which is checked on disk whenever one changes. <c>Epoch</c> rises
+    /// once a day to force a check.
+    /// </summary>
     private sealed record MetadataInputs(
         ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 

@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
 /// At startup, rebuilds catalogue entries that version 0.1 deleted, from each local model's stored .torrent and
-/// manifest. The deleted entry might have been a withdrawal, so a rebuilt one is not published until the user offers
-/// the model again.
+/// manifest. A curator may have withdrawn the model meanwhile, so a rebuilt entry is not published until the user runs
+/// <c>network offer</c>.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
     NodeStore store, StateFolder state, SwarmCoreWorkQueue inbox, ReplicaWorkQueue replica, ILoggerFactory logs,

@@ -65,7 +65,7 @@ internal sealed partial class FetchProgressProofServer(
         }
     }
 
-    /// <summary>Builds a Merkle proof, or returns null if the piece is not yet correct on disk.</summary>
+    /// <summary>Builds the challenged leaf's Merkle proof; null if the engine has not written its piece yet.</summary>
     private MerkleLeafProof? TryBuildProof(
         FetchProgressChallenge challenge, ValidatedModelMetadata content, SliceMerkleLeafMap layout,
         MerkleLeafPosition place)

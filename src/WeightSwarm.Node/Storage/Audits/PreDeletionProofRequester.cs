@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Asks peers to prove that they store a slice, before this node deletes its own replica of it, or deletes other data
-/// to make space for it.
+/// Asks peers to prove that they store a slice, before this node deletes data on the strength of that claim: either its
+/// own replica of the slice, or other data to make space for fetching the slice from them.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
     MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,

@@ -21,10 +21,7 @@ internal abstract class ProofChallengeSender<TRequest>(SwarmCoreWorkQueue inbox,
 
     public void Enqueue(TRequest request) => _queue.Writer.TryWrite(request);
 
-    /// <summary>
-    /// Challenges a peer, and returns the outcome as an input for the node's protocol state machine. Returns an outcome
-    /// even if the peer does not respond.
-    /// </summary>
+    /// <summary>Challenges a peer. Returns an outcome even if the peer does not respond.</summary>
     protected abstract Task<CoreInput> RunChallengeAsync(TRequest request, CancellationToken cancellation);
 
     protected sealed override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(

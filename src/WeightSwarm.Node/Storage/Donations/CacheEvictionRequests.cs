@@ -12,11 +12,13 @@ internal sealed class CacheEvictionRequests(CachedSliceStore store)
     /// <summary>Returns the size of a donated folder's cached slices: the most that eviction can free.</summary>
     public long GetBytes(Guid donation) => store.GetStoredBytes(donation);
 
-    /// <summary>Requests evictions to leave this many bytes free. Callers repeat it until the space is free.</summary>
+    /// <summary>
+    /// Asks for cached slices to be evicted until this many bytes are free. Call again until they are.
+    /// </summary>
     public void Request(Guid donation, long bytes) => _requests.Enqueue((donation, bytes));
 
     /// <summary>
-    /// Dequeues all requests, and returns an eviction event for each whose folder still lacks the space.
+    /// Turns the queued requests into state machine inputs, skipping folders that now have enough space.
     /// </summary>
     public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
     {

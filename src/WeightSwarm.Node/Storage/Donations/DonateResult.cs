@@ -6,16 +6,14 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal enum DonateOutcome
 {
     Created,
-    /// <summary>
-    /// The folder was already donated and has the new quota. An unfinished <c>donate 0</c> is cancelled.
-    /// </summary>
+    /// <summary>The folder was already donated and has the new quota. If it was being emptied, that stops.</summary>
     QuotaChanged,
     ReturnStarted,
     /// <summary>The folder was unavailable, so it was removed from the database. No file was touched.</summary>
     Forgotten,
     /// <summary>An unavailable donated folder was recognised by its marker file at a new path.</summary>
     Moved,
-    /// <summary>There is no donated folder at that path to give back.</summary>
+    /// <summary>The command needs an existing donated folder, and there is none at that path.</summary>
     NotFound,
     /// <summary>The path is not absolute, or not a folder.</summary>
     BadPath,

@@ -29,7 +29,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 {
     public static DonatedFolderFault BackingOff { get; } = new(
         DonatedFolderFaultCause.BackingOff, "a write to its volume failed",
-        "downloads to this folder will resume after a pause");
+        "downloads to this folder will resume after a delay");
 
     /// <summary>Whether the disk is healthy, and this process only lacks permissions or file descriptors.</summary>
     public bool IsTemporary =>

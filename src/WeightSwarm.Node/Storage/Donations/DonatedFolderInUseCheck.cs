@@ -11,7 +11,9 @@ internal static class DonatedFolderInUseCheck
     // A daemon probes its donated folders every second.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether a running daemon deletes a new test file within 5 s, as <see cref="Respond"/> does.</summary>
+    /// <summary>
+    /// Whether a daemon uses the folder: creates a test file, and waits up to 5 s for it to be deleted.
+    /// </summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
     {
@@ -31,7 +33,7 @@ internal static class DonatedFolderInUseCheck
         }
     }
 
-    /// <summary>Answers another process's <see cref="IsAnsweredAsync"/> by deleting its test file, if any.</summary>
+    /// <summary>Shows that this daemon uses the folder, by deleting any test file that another has put there.</summary>
     public static void Respond(string donation)
     {
         var path = Path.Combine(donation, FileName);

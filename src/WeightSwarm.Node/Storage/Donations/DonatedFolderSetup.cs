@@ -29,7 +29,10 @@ internal static class DonatedFolderSetup
         }
     }
 
-    /// <summary>Deletes the quarantine and empty subfolders, and the marker and README if no models remain.</summary>
+    /// <summary>
+    /// Deletes <c>quarantine/</c>, and <c>models/</c> and <c>trash/</c> if they are empty. If no models remain, also
+    /// deletes the marker file and the README.
+    /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">A subfolder belongs to another user.</exception>
     public static void Remove(string path)

@@ -9,7 +9,7 @@ internal enum DonatedFolderState
     Present,
     /// <summary>The folder is unreachable or has been replaced. Its data may still be intact.</summary>
     Away,
-    /// <summary>The folder is available, and is being emptied because the user ran <c>donate 0</c>.</summary>
+    /// <summary>The folder is available, and is being emptied because the user has stopped donating it.</summary>
     Returning,
     /// <summary>The folder is available, and is being emptied because its disk failed or is read-only.</summary>
     Draining,
@@ -41,8 +41,8 @@ internal sealed record DonatedFolderStatus(
     public long MetadataBacklogBytes { get; init; }
 
     /// <summary>
-    /// Bytes available for recovery metadata, within the quota and the volume's free-space reserve. May be positive
-    /// even if the folder accepts no slices.
+    /// Bytes that recovery metadata may still use without exceeding the quota or touching the volume's free-space
+    /// reserve. May be positive even if the folder accepts no slices.
     /// </summary>
     public long MetadataAvailableBytes { get; init; }
 

@@ -56,7 +56,6 @@ public static class DonatedFolderStructure
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
-    /// <summary>Lists the subfolders of a donated folder that hold model data.</summary>
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
@@ -72,7 +71,7 @@ public static class DonatedFolderStructure
                 yield return (model, folder);
     }
 
-    /// <summary>Whether a folder has any model folders. One that cannot be read is assumed to.</summary>
+    /// <summary>Whether a donated folder contains any model; also true if it cannot be read.</summary>
     internal static bool HasModels(string donation)
     {
         try

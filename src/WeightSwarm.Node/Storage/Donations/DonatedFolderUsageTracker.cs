@@ -22,7 +22,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
     internal DonatedFolderLayout? Layout { get; set; }
 
-    /// <summary>See <see cref="DonatedFolderStatus.MetadataBacklogBytes"/>.</summary>
+    /// <summary>Bytes of recovery metadata that have not been written for lack of space.</summary>
     internal long MetadataBacklogBytes { get; set; }
 
     internal long UsedBytes
@@ -100,8 +100,8 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     }
 
     /// <summary>
-    /// Measures disk usage. Bytes added during the scan are added on top because the scan may have missed them: a
-    /// temporary overestimate is safer than an underestimate.
+    /// Measures disk usage. The scan may miss concurrent writes, so their bytes are added to its result: a temporary
+    /// overestimate is safer than an underestimate.
     /// </summary>
     internal long Recount(string path, CancellationToken cancellation)
     {

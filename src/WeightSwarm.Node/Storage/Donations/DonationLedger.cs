@@ -110,7 +110,7 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Returns the donated folder that <see cref="Donate"/> would change for this path, if any.</summary>
+    /// <summary>Finds the donated folder at a path (null or empty: the default), or in its service subfolder.</summary>
     public Donation? Find(string? path)
     {
         var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
@@ -258,8 +258,8 @@ internal sealed class DonationLedger
         Task.Run(() => Recount(donation, cancellation), cancellation);
 
     /// <summary>
-    /// Removes a donated folder that was given back to its owner. Deletes its empty subfolders, and its marker file if
-    /// no other files remain. Returns false and does nothing while the database still lists a model in the folder.
+    /// Unregisters a folder that is no longer donated. Deletes its empty subfolders, and its marker file if no other
+    /// files remain. Returns false and does nothing while the database still lists a model in the folder.
     /// </summary>
     public bool Forget(Guid id)
     {
@@ -281,7 +281,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Durably cancels the deadline given to <see cref="Donate"/>, so deletions wait for peers again.
+    /// Durably cancels the deadline given to <see cref="Donate"/>. Slices over the quota are then deleted only after
+    /// peers have copied them.
     /// </summary>
     public void CancelDeadline(Guid id)
     {
@@ -326,7 +327,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Returns the real path, or its <see cref="ServiceSandbox.Subfolder"/> if the service uses that.
+    /// Resolves the links in a path given to <c>donate</c>. If the system service keeps its data in a
+    /// <see cref="ServiceSandbox.Subfolder"/> there, returns that subfolder.
     /// </summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null

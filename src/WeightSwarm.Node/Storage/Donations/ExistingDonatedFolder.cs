@@ -12,8 +12,8 @@ internal sealed record ExistingDonatedFolder(
     string Path, DonatedFolderMarkerFile? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
     /// <summary>
-    /// Resolves a path. If it is not a donated folder but has a <see cref="ServiceSandbox.Subfolder"/>, resolves that
-    /// instead.
+    /// Returns the real path of the donated folder that the user means: the given folder or, if that is not donated and
+    /// has a <see cref="ServiceSandbox.Subfolder"/>, that subfolder.
     /// </summary>
     public static string Locate(string path)
     {

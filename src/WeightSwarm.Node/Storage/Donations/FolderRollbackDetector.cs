@@ -9,7 +9,7 @@ internal enum FolderRollbackState
     InStep,
     /// <summary>The disk was rolled back to a snapshot, or replaced with an older copy.</summary>
     OlderThanDatabase,
-    /// <summary>The database was restored from a backup.</summary>
+    /// <summary>The folder is ahead because the database was restored from a backup.</summary>
     NewerThanDatabase,
 }
 
@@ -48,8 +48,8 @@ internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationL
     public void MarkChanged(Guid donation) => _upToDate.Remove(donation);
 
     /// <summary>
-    /// Increments a folder's counter if the folder has changed or become writable since the last increment. A failed
-    /// write is retried on the next call.
+    /// Increments a folder's generation counter if its contents have changed, or it has become writable, since the last
+    /// increment. A failed write is retried on the next call.
     /// </summary>
     public void Update(DonatedFolderStatus status)
     {

@@ -14,7 +14,9 @@ internal sealed class HungFolderGuard
     // costs several times as much as a query.
     private readonly List<Worker> _idle = [];
 
-    /// <summary>Returns the query's result, or null on timeout.</summary>
+    /// <summary>
+    /// Runs a query on a folder; null if it takes over 12 s, or an earlier one there is still running.
+    /// </summary>
     public T? Run<T>(string folder, Func<T?> query)
         where T : class
     {

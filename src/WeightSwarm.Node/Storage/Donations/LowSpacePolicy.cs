@@ -27,7 +27,8 @@ internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
     public static long GetGracePeriodMs(TimingProfile timings) => 2 * timings.ReleaseWaitMs;
 
     /// <summary>
-    /// Returns how long after the grace period data is deleted even if no peer has copied it: a week in production.
+    /// Returns how long peers have to copy the data once <see cref="GetGracePeriodMs"/> has passed, after which it is
+    /// deleted anyway: a week in production.
     /// </summary>
     public static long GetDeadlineMs(TimingProfile timings) => timings.TrashMs;
 

@@ -2,12 +2,11 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Size and state of the volume that holds a folder.</summary>
-/// <param name="TotalBytes">Total size.</param>
-/// <param name="FreeBytes">Free space available to this process; excludes blocks reserved for root.</param>
-/// <param name="Device">Identifies the volume: equal for all folders that share its space. May change after a
-/// remount.</param>
-/// <param name="NotWritableReason">The reason that the folder is not writable; null if it is.</param>
+/// <summary>
+/// Size and state of the volume that holds a folder. <c>FreeBytes</c> excludes blocks reserved for root. <c>Device</c>
+/// is equal for all folders that share the volume's space, and may change after a remount. <c>NotWritableReason</c> is
+/// null if the folder is writable.
+/// </summary>
 internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, string? NotWritableReason)
 {
     /// <summary>Whether the volume is mounted read-only, at least for this process.</summary>
@@ -20,7 +19,7 @@ internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device,
     public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
 }
 
-/// <summary>Queries volumes. Thread-safe.</summary>
+/// <summary>Reads the size, free space and capabilities of the volume that holds a folder. Thread-safe.</summary>
 internal interface IVolumeInspector
 {
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>

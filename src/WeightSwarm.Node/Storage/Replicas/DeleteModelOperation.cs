@@ -97,6 +97,6 @@ internal sealed partial class DeleteModelOperation(
         FileFlusher.FlushFolder(DonatedFolderStructure.GetModelsFolder(donation));
     }
 
-    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the owner's request")]
+    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the user's request")]
     private partial void LogDeleted(string folder);
 }

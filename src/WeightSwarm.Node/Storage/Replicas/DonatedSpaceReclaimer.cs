@@ -18,10 +18,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// Frees space that the user no longer donates: plans moves to other donated folders, asks the planner to move the rest
 /// to peers, and unregisters a folder once it is empty.
 /// </summary>
-/// <remarks>No peer will copy a model that has left the catalogue, but that does not authorise deleting it, so its
-/// files are left to the user. The same goes for a spare copy of a model served from the user's own files, which the
-/// network does not know about. If a model is withdrawn after <c>donate 0</c>, the node waits for the user to
-/// decide.</remarks>
+/// <remarks>Two kinds of data are left on disk for the user, because no peer will copy them: models that are not in the
+/// catalogue, and unadvertised spare copies of models that are served from the user's own files. If a model is
+/// withdrawn after <c>donate 0</c>, the node waits for the user to decide.</remarks>
 internal sealed partial class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
@@ -38,8 +37,8 @@ internal sealed partial class DonatedSpaceReclaimer(
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
     /// <summary>
-    /// Works out how much space must be freed in each donated folder. Returns the slices to move to this node's other
-    /// donated folders, and asks the replication planner to move the rest to peers.
+    /// Plans how to free the space that each donated folder must give up. Returns the moves to this node's other
+    /// donated folders. Slices that do not fit there are passed to the replication planner, to be moved to peers.
     /// </summary>
     public IReadOnlyList<SliceMove> PublishDemands(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, bool isClockSuspect)
@@ -66,9 +65,8 @@ internal sealed partial class DonatedSpaceReclaimer(
     }
 
     /// <summary>
-    /// Whether a donated folder's disk usage is final, so that its quota can be enforced. If the user copied the
-    /// folder, its holes and hard links may have been expanded, which inflates the usage until the first scan and
-    /// deduplication have finished.
+    /// Whether a donated folder's first scan and deduplication have finished, so that its quota can be enforced. Until
+    /// then its usage may be too high: copying a folder can fill sparse holes and turn hard links into copies.
     /// </summary>
     public bool IsMeasured(DonatedFolderStatus status)
     {
@@ -86,8 +84,8 @@ internal sealed partial class DonatedSpaceReclaimer(
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
-    /// Sets <see cref="ModelFolderFlag.Handover"/> on the catalogued models in folders that are being given back. Call
-    /// before <see cref="ReplicaReconciler"/> runs, so that a model withdrawn since <c>donate 0</c> is still flagged.
+    /// Sets <see cref="ModelFolderFlag.Handover"/> on the catalogued models in folders that are no longer donated. Call
+    /// before <see cref="ReplicaReconciler"/> runs, or a model that has just been withdrawn would miss the flag.
     /// </summary>
     public void MarkHandovers()
     {
@@ -104,7 +102,9 @@ internal sealed partial class DonatedSpaceReclaimer(
         }
     }
 
-    /// <summary>Unregisters each folder that is being given back, once it is empty.</summary>
+    /// <summary>
+    /// Deletes incomplete data from the folders that are no longer donated, and unregisters those that are empty.
+    /// </summary>
     public async Task FinishReturnAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
@@ -114,7 +114,6 @@ internal sealed partial class DonatedSpaceReclaimer(
             await FinishReturnAsync(status, timings, stopping);
     }
 
-    /// <summary>Deletes a folder's incomplete data, and unregisters the folder once it is empty.</summary>
     private async Task FinishReturnAsync(DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
     {
         var donation = status.Donation;
@@ -131,9 +130,9 @@ internal sealed partial class DonatedSpaceReclaimer(
     }
 
     /// <summary>
-    /// If only models that no peer will copy remain in a folder, forgets them so that it can be given back. Keeps their
-    /// files, and returns a line of text about each. Waits a while first, because catalogue entries arrive some time
-    /// after startup.
+    /// If a folder has only models that no peer will copy, removes them from the database so that the folder can be
+    /// unregistered. Their files stay. Waits a while first, because catalogue entries arrive some time after startup.
+    /// Returns a line of text about each model.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(
         DonatedFolderStatus status, TimingProfile timings, CancellationToken stopping)
@@ -173,17 +172,15 @@ internal sealed partial class DonatedSpaceReclaimer(
             || !folder.Scan.IsPending
             && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
 
-    /// <summary>
-    /// Returns the model as served from the user's own files, if they cover every slice in <paramref name="local"/>;
-    /// otherwise null.
-    /// </summary>
+    /// <summary>Finds a replica in the user's own files that has every slice of <paramref name="local"/>.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
             && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>
-    /// Whether a model keeps its donated folder from being given back: it has work in progress or trash, a deletion
-    /// deadline is set, or it was withdrawn during the handover and awaits the user's decision.
+    /// Whether a donated folder cannot be unregistered yet because of this model. That is so if the model has work in
+    /// progress or slices in the trash, if a deletion deadline is set, or if the model left the catalogue while the
+    /// folder was being emptied and the user has yet to decide about it.
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {

@@ -3,8 +3,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Skips polls of <see cref="ReplicaStatePoller"/> on an idle node, because each visits every model. With 400 models
-/// one poll in two runs, and with 2,000 or more one in ten. A change in a donated folder's status always causes a poll.
+/// Makes <see cref="ReplicaStatePoller"/> run less often on an idle node, because a poll visits every model: half as
+/// often with 400 models, and a tenth as often with 2,000 or more. A change in a donated folder's status always causes
+/// a poll.
 /// </summary>
 internal sealed class IdlePollThrottle
 {

@@ -15,9 +15,9 @@ internal sealed partial class LocalModelMetadataResolver(
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
 
     /// <summary>
-    /// Returns a model's metadata. Uses the network's catalogue entry if the model is shared in the network, and
-    /// otherwise the locally saved one. While missing metadata is fetched in the background, <c>IsFinal</c> is false
-    /// and <c>Content</c> is an older version or null.
+    /// Returns a model's metadata. A model that is shared with the network uses the network's catalogue entry; any
+    /// other uses the entry in the database. While missing metadata is fetched in the background, <c>IsFinal</c> is
+    /// false and <c>Content</c> is an older version or null.
     /// </summary>
     public (ValidatedModelMetadata? Content, bool IsFinal) Resolve(
         Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)

@@ -119,7 +119,9 @@ internal sealed class ReplicaLoop(
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of work item"),
     };
 
-    /// <summary>Completes the caller's task. An I/O or engine error fails that task instead of this loop.</summary>
+    /// <summary>
+    /// Passes the outcome of work to its requester. An I/O or engine error goes there, not to this loop.
+    /// </summary>
     private static async Task CompleteAsync(TaskCompletionSource done, Task work)
     {
         try

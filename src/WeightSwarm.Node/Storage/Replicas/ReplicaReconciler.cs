@@ -24,7 +24,9 @@ internal sealed partial class ReplicaReconciler(
 
     private readonly Dictionary<Hash256, LastReconciledState> _applied = [];
 
-    /// <summary>A model's state when it was last reconciled, and when to retry a failure (monotonic ms).</summary>
+    /// <summary>
+    /// A model's catalogue and database state at the last pass, and when to retry a failure (monotonic ms).
+    /// </summary>
     private readonly record struct LastReconciledState(
         ModelCatalogueStatus Listing, Entry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
@@ -42,7 +44,7 @@ internal sealed partial class ReplicaReconciler(
         }
     }
 
-    /// <summary>Reconciles one model, if it is local.</summary>
+    /// <summary>Reconciles one model with the database and the catalogue, if this node stores it.</summary>
     public async Task RunAsync(Hash256 model, CancellationToken stopping)
     {
         if (store.Models.ListIds().Contains(model))
@@ -71,7 +73,9 @@ internal sealed partial class ReplicaReconciler(
         await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
     }
 
-    /// <summary>Carries out <see cref="ReplicaWorkQueue.ReplaceNetworkAsync"/>.</summary>
+    /// <summary>
+    /// Unloads the shared models, lets the caller switch networks, and loads them for the new network.
+    /// </summary>
     public async Task ReplaceNetworkAsync(ReplicaWorkQueue.SwitchNetworkRequest work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
@@ -88,8 +92,8 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>
-    /// Stops serving each model whose stored .torrent is lost, because its replicas cannot be verified and must not
-    /// count. The model is loaded again once the .torrent has been replaced.
+    /// Stops serving each model whose stored .torrent is lost. Its slices cannot be verified, so the network must not
+    /// count them as replicas. The model is loaded again once the .torrent has been replaced.
     /// </summary>
     private async Task UnloadUnprovableAsync(CancellationToken stopping)
     {
@@ -122,7 +126,6 @@ internal sealed partial class ReplicaReconciler(
             isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>Whether the <see cref="ReplicaTable"/> lists a model, as loaded or as unavailable.</summary>
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 

@@ -35,7 +35,6 @@ internal sealed class ReplicaStatePoller(
     private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
-    /// <summary>Keeps <see cref="IdlePollThrottle"/> from skipping the next poll.</summary>
     public void OnActivity() => _throttle.OnActivity();
 
     public async Task RunAsync(CancellationToken stopping)
@@ -67,7 +66,9 @@ internal sealed class ReplicaStatePoller(
         holdings.PublishCapacity();
     }
 
-    /// <summary>Updates the local replicas after a disk, the catalogue or a stored catalogue entry changes.</summary>
+    /// <summary>
+    /// Loads, reloads or unloads models to match the disks and the catalogue, and starts any due scans.
+    /// </summary>
     public async Task ReconcileAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
@@ -81,8 +82,8 @@ internal sealed class ReplicaStatePoller(
         scanner.Update(replica, (_timings ?? TimingProfile.Real).PlanMs, stopping);
 
     /// <summary>
-    /// After a drain is cancelled, withdraws its requests to free space and then restores the slices that it put in the
-    /// trash. In the other order they would be deleted again. Returns their number.
+    /// Restores the drained slices from the trash after a drain is cancelled, and returns their number. First withdraws
+    /// the drain's requests to free space, or the slices would be deleted again.
     /// </summary>
     public int EndDrain()
     {
@@ -96,7 +97,6 @@ internal sealed class ReplicaStatePoller(
         if (_timings is not null) reclaimer.PublishDemands(ledger.GetStatus(), _timings, _isClockSuspect);
     }
 
-    /// <summary>Frees donated space: moves slices, empties trash, and unregisters emptied folders.</summary>
     private async Task FreeSpaceAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

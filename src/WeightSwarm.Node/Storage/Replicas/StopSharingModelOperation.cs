@@ -33,7 +33,7 @@ internal sealed class StopSharingModelOperation(
         warnings.ClearModel(model);
     }
 
-    /// <summary>Deletes the folders of models that are no longer shared, once only incomplete data is left.</summary>
+    /// <summary>Deletes the folders of unshared models that have no complete slices left.</summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
         foreach (var model in store.Unshared.List())
@@ -42,7 +42,7 @@ internal sealed class StopSharingModelOperation(
     }
 
     /// <summary>
-    /// Returns a request to empty a donated folder of the models that are no longer shared; null if it has none.
+    /// Returns a request to remove all unshared models from a donated folder; null if there are none.
     /// </summary>
     public FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status)
     {

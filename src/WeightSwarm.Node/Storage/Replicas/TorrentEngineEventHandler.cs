@@ -79,7 +79,7 @@ internal sealed class TorrentEngineEventHandler(
             && await volumes.HasDiskChangedAsync(replica, stopping))
             return;
         foreach (var slice in replica.Held.Slices.Where(slice => !replica.Pieces.IsComplete(slice)))
-            holdings.MarkSuspect(replica, slice, $"its pieces are no longer in {replica.GetFolder(slice).Key.Folder}");
+            holdings.MarkSuspect(replica, slice, $"data is missing from {replica.GetFolder(slice).Key.Folder}");
         // The engine raises no event for the pieces that it was given as verified.
         foreach (var slice in replica.Fetching.Slices) flusher.FlushIfComplete(replica, slice, stopping);
     }

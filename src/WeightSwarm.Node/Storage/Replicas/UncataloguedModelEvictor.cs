@@ -7,19 +7,19 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Frees space used by models that are not in the catalogue. No node copies them, so waiting for other replicas would
-/// never end. They stay until the user deletes them or a deadline set by the user passes.
+/// Handles requests to free space that involve models outside the catalogue. No peer will ever copy such a model, so it
+/// is deleted only on the user's command, or when a deadline set by the user has passed.
 /// </summary>
 internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
 {
-    /// <summary>Returns a copy of a request to free space, without the models that are not in the catalogue.</summary>
+    /// <summary>Restricts a request to free space to the slices of catalogued models.</summary>
     public FreeUpSpaceRequest KeepCatalogued(FreeUpSpaceRequest demand) =>
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
-    /// Puts the slices that must go in the trash if the request's deadline has passed, and otherwise marks them as a
-    /// <see cref="BlockedSliceDeletion"/>. <paramref name="demands"/> must be all current requests;
-    /// <paramref name="nowMs"/> is Unix time, or null if the clock may be wrong.
+    /// Selects the uncatalogued slices that each request needs. If its deadline has passed, they go to the trash;
+    /// otherwise they become a <see cref="BlockedSliceDeletion"/>. <paramref name="demands"/> must be all current
+    /// requests; <paramref name="nowMs"/> is Unix time, or null if the clock may be wrong.
     /// </summary>
     public void Update(IEnumerable<FreeUpSpaceRequest> demands, long? nowMs)
     {
@@ -38,7 +38,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;
 
     /// <summary>
-    /// Selects uncatalogued slices for the space that catalogued ones, which peers can copy, would not free.
+    /// Selects uncatalogued slices only as far as removing all catalogued ones would not free enough.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(FreeUpSpaceRequest demand)
     {

@@ -57,7 +57,8 @@ internal sealed record SliceVerificationResult(
     public int? Repairs { get; init; }
 
     /// <summary>
-    /// The slice size when the read started, which gives <see cref="Slice"/> its meaning; null for the current size.
+    /// The slice size, in pieces, that <see cref="Slice"/> refers to; null for the current size. The catalogue may
+    /// change it during a verification.
     /// </summary>
     public int? PiecesPerSlice { get; init; }
 }

@@ -18,8 +18,9 @@ internal sealed partial class DiskHealthMonitor(
     public const int MaxBadPieces = 3;
 
     /// <summary>
-    /// Records the bad pieces (at least one) found in a slice. Returns true if the disk now counts as failing. Corrupt
-    /// pieces count only once the whole slice has been read, since until then a replaced file looks like corruption.
+    /// Records the bad pieces (at least one) found in a slice. Returns true if the disk now counts as failing. Hash
+    /// mismatches count against the disk only once the whole slice has been read, because only then can they be told
+    /// from a file that someone replaced.
     /// </summary>
     public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, TimingProfile timings)
     {

@@ -28,7 +28,7 @@ internal static class FileSizeCheck
             .OrderBy(each => each.Rank).Take(MaxFrequentFiles).Select(each => each.Item),
     ];
 
-    /// <summary>Whether a held piece of the file is missing.</summary>
+    /// <summary>Whether the file is missing, or too short for the slices that this node advertises in it.</summary>
     public static bool IsAbsent(StoredModelSnapshot model, StoredModelFile file, IScrubReader reader) =>
         FindAbsent(model, file, reader).Any();
 

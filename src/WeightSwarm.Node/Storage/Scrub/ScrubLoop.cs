@@ -71,9 +71,9 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Refreshes the scrub queues, and reports missing and truncated files. All file sizes are checked once a day, and
-    /// otherwise only a sample, unless it has a missing file. Between daily runs, idle queues are rebuilt only when the
-    /// stored slices change or a re-read is requested.
+    /// Reports missing and truncated files, and refreshes the scrub queues. Checks the size of every file once a day,
+    /// or when a file in the regular sample is missing. While no volume is being scrubbed, the queues are rebuilt only
+    /// for the daily run, a change in the stored slices or a requested re-read.
     /// </summary>
     private async Task SurveyAsync(DiskReaderThread thread, TimingProfile timings)
     {

@@ -71,8 +71,9 @@ internal static class ScrubSchedule
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
     /// <summary>
-    /// Returns the scrub rate limit for a volume with recent faults, in bytes per second. After a fault, most of the
-    /// volume's data is due for scrubbing at once, and reading it at full speed would strain a failing disk.
+    /// Returns the scrub rate limit for a volume with recent faults, in bytes per second. A fault shortens the scrub
+    /// interval, which makes most of the volume's data overdue; reading it all at full speed would strain a failing
+    /// disk.
     /// </summary>
     public static long GetSuspectRate(long volumeBytes, long periodMs) => Math.Max(
         MinSuspectRate, (long)((Int128)volumeBytes * 1000 / Math.Max(1, GetMinIntervalMs(periodMs))) * SuspectFactor);

@@ -7,13 +7,10 @@ internal interface ISystemLoadGauge
 }
 
 /// <summary>
-/// Detects a busy machine from Linux pressure stall information. Busy means that some task waited for I/O during more
-/// than 40% of the last ten seconds, twice what scrubbing alone may cause. On kernels without that information, it
-/// means a load average above two per processor.
+/// Detects a busy machine: one where some task waited for I/O during more than 40% of the last ten seconds. Scrubbing
+/// alone causes at most 20%. If the kernel does not report I/O pressure, the threshold is a load average of two per
+/// processor. <c>pressure</c> and <c>loads</c> are the paths of the two /proc files.
 /// </summary>
-/// <param name="pressure">A file formatted like /proc/pressure/io.</param>
-/// <param name="loads">A file formatted like /proc/loadavg.</param>
-/// <param name="processors">The number of processors.</param>
 internal sealed class SystemLoadGauge(string pressure, string loads, int processors) : ISystemLoadGauge
 {
     private const double MaxStalled = 40, MaxPerProcessor = 2;

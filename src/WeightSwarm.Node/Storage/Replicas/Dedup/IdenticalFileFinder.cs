@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// record wrong.
 /// </summary>
 /// <remarks>Sharing is safe for four reasons. A file is linked only when it is complete and verified. No holes are
-/// punched in it afterwards. A fetch scans it first and writes only corrupt pieces. A corrupt piece becomes suspect in
-/// every model.</remarks>
+/// punched in it afterwards. A fetch scans it first and replaces only pieces that are corrupt. A corrupt piece becomes
+/// suspect in every model.</remarks>
 internal sealed class IdenticalFileFinder(ReplicaTable table)
 {
     /// <summary>
@@ -74,8 +74,8 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>
-    /// Call after deleting a hard link, with the file's other links. If only one remains, marks the slices that its
-    /// model does not store as <see cref="ReplicaFolder.LeftByOthers"/>.
+    /// Call after deleting a hard link, with the file's other links. If only one model still has the file, the ranges
+    /// that it does not use become <see cref="ReplicaFolder.LeftByOthers"/>, so that their space is freed.
     /// </summary>
     internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {

@@ -41,8 +41,8 @@ internal sealed class SharedFileCorruptionHandler(
                 .Stat() is { Links: > 1 });
 
     /// <summary>
-    /// Call once a slice is stored, which may have repaired a file that other models share. Those models' pending
-    /// repairs of the file become re-verifications, since no peer may have their slices.
+    /// Call once a slice is stored, which may have repaired a file that other models share. Those models re-verify the
+    /// file instead of waiting for their own repair, which never ends if no peer has their slices.
     /// </summary>
     public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {

@@ -52,7 +52,9 @@ internal sealed partial class DonatedDataEraser(
         await ledger.RecountAsync(folder.Donation!.Value, stopping);
     }
 
-    /// <summary>Deletes a model's folder and its records if it holds at most leftovers of unfinished fetches.</summary>
+    /// <summary>
+    /// Deletes a model's folder and its database rows, if it contains nothing but unfinished fetches.
+    /// </summary>
     public async Task RemoveIfEmptyAsync(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
     {
         if (!CanErase(folder) || !table.IsCurrent(replica, folder) || !await IsEmptyAsync(replica, folder)) return;

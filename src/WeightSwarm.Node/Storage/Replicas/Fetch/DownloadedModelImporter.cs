@@ -10,15 +10,15 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Turns a finished HTTP download into ordinary replicas in a donated folder. Like any others, they may later be
-/// deleted once peers have enough.
+/// Turns a finished HTTP download into ordinary replicas in a donated folder. The node may delete them later, once the
+/// network has enough other replicas.
 /// </summary>
 internal sealed class DownloadedModelImporter(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
     LocalModelSeeder locals, DonatedReplicaLoader loader, FolderRollbackDetector generations,
     StoredSliceTracker holdings)
 {
-    /// <summary>Moves the files into place and serves them. Every byte must be on disk and already hashed.</summary>
+    /// <summary>Moves a download to the model's folder and serves it. It must be complete and already hashed.</summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
     public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadRequest request, CancellationToken stopping)
     {

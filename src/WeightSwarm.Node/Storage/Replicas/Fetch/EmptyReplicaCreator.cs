@@ -18,7 +18,7 @@ internal sealed partial class EmptyReplicaCreator(
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
 
     /// <summary>
-    /// Starts fetching the metadata that a slice needs. The result is queued as
+    /// Holds back a slice's fetch, and starts fetching its model's manifest and .torrent. The result is queued as
     /// <see cref="ReplicaWorkQueue.MetadataFetched"/>.
     /// </summary>
     public void Prepare(Hash256 model, int slice, CancellationToken stopping)

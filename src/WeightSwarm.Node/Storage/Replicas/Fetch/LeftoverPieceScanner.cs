@@ -87,6 +87,6 @@ internal sealed partial class LeftoverPieceScanner(
         "{Model}: {Pieces} torrent pieces of slice {Slice} are already on disk from an earlier run")]
     private partial void LogFound(string model, int slice, int pieces);
 
-    [LoggerMessage(2095, LogLevel.Debug, "Stopped while scanning the existing data of {Model}")]
+    [LoggerMessage(2095, LogLevel.Debug, "Shutdown interrupted the scan of the existing data of {Model}")]
     private partial void LogStopped(string model);
 }

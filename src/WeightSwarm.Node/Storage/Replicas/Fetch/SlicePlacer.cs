@@ -18,8 +18,8 @@ internal sealed class SlicePlacer(
 {
     /// <summary>
     /// Chooses a donated folder with <paramref name="bytes"/> free, preferring those that have the model's files. If
-    /// all are full, empties trash, and returns null if that is not enough. Emptying trash unloads a model that had
-    /// nothing else, possibly this one.
+    /// all are full, empties trash, and returns null if that is not enough. A model whose only data was in that trash
+    /// is unloaded, which can happen to this model too.
     /// </summary>
     public async Task<Guid?> ChooseDonationAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping)
     {

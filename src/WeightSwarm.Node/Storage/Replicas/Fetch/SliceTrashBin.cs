@@ -35,8 +35,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes a cached slice now, while a peer's proof of its replica is fresh, instead of leaving it in the trash.
-    /// Does nothing if the slice is being moved or its folder is not writable.
+    /// Deletes a cached slice without leaving it in the trash, because a peer has just proved that it has a replica and
+    /// may not have one later. Does nothing if the slice is being moved or its folder is not writable.
     /// </summary>
     public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -136,14 +136,13 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Returns a catalogued model's slices that no other online node is known to store. These do not expire from the
-    /// trash: the other replicas may have been lost after trashing, for example while this disk was unplugged.
+    /// Returns a catalogued model's slices that no other online node is known to store. Such a slice stays in the trash
+    /// past its expiry: peers may have lost their replicas since this node gave up its own.
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty
             : await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
 
-    /// <summary>Deletes the partial data of cancelled fetches.</summary>
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders(donation))
@@ -152,7 +151,6 @@ internal sealed partial class SliceTrashBin(
                     replica, folder, replica.GetSlicesIn(folder, SliceSet.Create(replica.Dropped)), stopping);
     }
 
-    /// <summary>Frees the file ranges listed in <see cref="ReplicaFolder.LeftByOthers"/>.</summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders())

@@ -21,11 +21,11 @@ internal sealed class WebSeedFallbackManager(
     // The catalogue that _usable was derived from; default if it must be derived again.
     private ImmutableArray<ModelReplicationSnapshot> _models;
 
-    /// <summary>Makes <see cref="PublishUsableAsync"/> report again. Call after replacing the state machine.</summary>
+    /// <summary>Forgets which origins were reported as usable. Call after replacing <c>SwarmCore</c>.</summary>
     public void Reset() => (_usable, _models) = ([], default);
 
     /// <summary>
-    /// Tells the planner which models have a usable download origin, and so need no peer as a source.
+    /// Tells the planner which models can be fetched from their original URL even if no peer has them.
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {

@@ -18,7 +18,7 @@ internal sealed record DuplicateFilePair(
 internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, ReplicaFolder Folder, int Index)
 {
     /// <summary>
-    /// Smaller files are not deduplicated, or one bad block in a common licence file would damage hundreds of models.
+    /// Minimum file size, so that one bad block in a common licence file cannot damage hundreds of models.
     /// </summary>
     public const long MinBytes = 64 << 10;
 

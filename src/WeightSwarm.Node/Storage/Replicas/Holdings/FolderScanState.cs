@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed class FolderScanState
 {
     /// <summary>
-    /// Whether the database may list none of the folder's data (<c>ModelFolderFlag.Scan</c>). The scan then includes
+    /// Whether the folder's contents are new to the database (<c>ModelFolderFlag.Scan</c>). The scan then includes
     /// hard-linked files, which are otherwise skipped.
     /// </summary>
     public bool IsFlagged { get; set; }
@@ -36,10 +36,10 @@ internal sealed class FolderScanState
     /// </summary>
     public int Changes { get; set; }
 
-    /// <summary>The fingerprint at the last check for changes.</summary>
+    /// <summary>The hash of the files' metadata at the last check for changes.</summary>
     public long? Seen { get; set; }
 
-    /// <summary>The fingerprint and the stored slices at the last scan.</summary>
+    /// <summary>The hash of the files' metadata, and the stored slices, at the last scan.</summary>
     public (long Fingerprint, SliceSet Stored)? Scanned { get; set; }
 
     /// <summary>The slices that the last scan found to have some data but not all.</summary>

@@ -8,7 +8,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal interface IModelFolderObserver
 {
-    /// <summary>Called once the folder exists, before any slice is fetched into it or advertised from it.</summary>
+    /// <summary>
+    /// Called when a model's folder has been created, before any slice in it is fetched or advertised.
+    /// </summary>
     Task OnCreatedAsync(ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping);
 
     /// <summary>

@@ -50,7 +50,7 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
         _bad.RemoveWhere(piece => pieces[piece]);
     }
 
-    /// <summary>Records a slice's hash check: all pieces are present except <paramref name="bad"/>.</summary>
+    /// <summary>Marks a slice's <paramref name="bad"/> pieces as absent, and its other pieces as present.</summary>
     public void ApplySliceCheck(int slice, IEnumerable<int> bad)
     {
         GetFlags(slice).Fill(true);

@@ -11,7 +11,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Slices whose space must be freed, but which no peer will copy. Only an explicit command deletes them.
+/// Slices that must leave this disk to free space, but belong to a model that is not in the catalogue. No peer will
+/// take a copy, so only an explicit command deletes them.
 /// </summary>
 internal sealed record BlockedSliceDeletion(SliceDeletionReason Reason, SliceSet Slices);
 
@@ -65,7 +66,6 @@ internal sealed class LocalReplica(
     /// </summary>
     public bool IsShared { get; set; }
 
-    /// <summary>Slices whose space must be freed, but which no peer will copy as the model is not catalogued.</summary>
     public BlockedSliceDeletion? BlockedDeletion { get; set; }
 
     /// <summary>The torrent's key in the engine; empty unless <see cref="IsShared"/>.</summary>
@@ -77,7 +77,9 @@ internal sealed class LocalReplica(
     /// </summary>
     public long Addition { get; set; }
 
-    /// <summary>Completes when the engine has written its buffers for <see cref="Flushing"/>. Never faults.</summary>
+    /// <summary>
+    /// Completes when the engine has written the buffered data of all slices being flushed. Never faults.
+    /// </summary>
     public Task EngineFlush { get; set; } = Task.CompletedTask;
 
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
@@ -86,7 +88,7 @@ internal sealed class LocalReplica(
     /// <summary>The engine's key for the model's second torrent, for BitTorrent v1 clients; empty if none.</summary>
     public string V1Key { get; set; } = "";
 
-    /// <summary>The slices that the torrent <see cref="V1Key"/> serves.</summary>
+    /// <summary>The slices that the model's v1 torrent serves.</summary>
     public SliceSet V1Held { get; set; } = SliceSet.Empty;
 
     /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>
@@ -135,13 +137,15 @@ internal sealed class LocalReplica(
     /// <summary>The slices that were completely written: held, in the trash, suspect or being flushed.</summary>
     public SliceSet Stored => SliceSet.Create([.. Held.Slices, .. Trash.Slices, .. Suspect.Slices, .. Flushing.Slices]);
 
-    /// <summary>Wanted slices that are still incomplete.</summary>
+    /// <summary>The slices that this node has started to fetch, and that are still incomplete.</summary>
     public IReadOnlyList<int> Wanted => [.. Scanning.Slices.Concat(Fetching.Slices).Order()];
 
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
 
-    /// <summary>Whether no fetch is running, no web seed is attached and <see cref="V1Held"/> is up to date.</summary>
+    /// <summary>
+    /// Whether the model needs no periodic work: it has no fetch or web seed, and its v1 torrent is up to date.
+    /// </summary>
     public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
 
     /// <summary>
@@ -223,8 +227,8 @@ internal sealed class LocalReplica(
         && !GetFolder(slice).Partial.Contains(slice);
 
     /// <summary>
-    /// Whether to serve the user's own files, which cover <paramref name="others"/>, instead of these donated folders.
-    /// True if they cover every held slice and more, and nothing is in the trash.
+    /// Whether the user's own files, which have the slices <paramref name="others"/>, should replace this donated
+    /// replica. They must have every held slice and at least one more, and the replica's trash must be empty.
     /// </summary>
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
@@ -233,7 +237,6 @@ internal sealed class LocalReplica(
     public long GetDroppedBytes(ReplicaFolder folder) => Dropped.Where(slice => GetFolder(slice) == folder)
         .Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
-    /// <summary>Changes a slice's state.</summary>
     /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
     public void SetState(int slice, SliceState to)
     {

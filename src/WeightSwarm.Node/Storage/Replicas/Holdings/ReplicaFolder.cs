@@ -6,13 +6,10 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// A folder in which this node stores a model: the user's own files, or a subfolder of a donated folder. A model may be
-/// spread over several donated folders; each slice is stored in one of them.
+/// A folder in which this node stores a model: the user's own files (<c>donation</c> is null), or a subfolder of a
+/// donated folder. A model may be spread over several donated folders; each slice is stored in one of them.
+/// <c>saveFolder</c> is the BitTorrent save path, which contains the torrent's root folder.
 /// </summary>
-/// <param name="key">The model and the folder's path.</param>
-/// <param name="donation">The donated folder's id; null for the user's own files.</param>
-/// <param name="saveFolder">The BitTorrent save path: the folder that contains the torrent's root folder.</param>
-/// <param name="files">The layout of the files in this folder.</param>
 internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string saveFolder, ModelDiskLayout files)
 {
     // The last path found to contain this folder, so that a poll of every model need not build each one's path.
@@ -44,13 +41,13 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
     /// <summary>
-    /// Slices that have data here but are served from another folder. The data is deleted only when its space is
-    /// needed and the other folder's copy has just been verified.
+    /// Slices with a redundant copy in this folder; they are served from another. The redundant copy is deleted only to
+    /// free space, and only right after the served copy has been verified.
     /// </summary>
     public SliceSet Duplicates { get; set; } = SliceSet.Empty;
 
     /// <summary>
-    /// Incomplete slices that are assigned to another folder, and whose pieces here have been copied there.
+    /// The <see cref="Partial"/> slices whose pieces were already copied to the folder that will complete them.
     /// </summary>
     public HashSet<int> CopiedPartials { get; } = [];
 
@@ -58,8 +55,8 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public HashSet<int> Unfreed { get; } = [];
 
     /// <summary>
-    /// Slices that this model does not store, but whose bytes remain in a file that it shared with another model. That
-    /// model's hard link is gone, so the space can be freed.
+    /// Slices whose bytes only another model needed, in a file that both models shared through a hard link. The other
+    /// model has deleted its link, so these bytes can be freed.
     /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 

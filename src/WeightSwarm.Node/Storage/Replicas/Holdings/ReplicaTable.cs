@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// A model's subfolder of a donated folder that failed to load; its database rows are kept for a retry.
-/// <c>UnreadablePath</c> is a file that this process may not read, or null if the whole donated folder was unavailable.
+/// A model folder that failed to load; its database rows are kept for a retry. <c>UnreadablePath</c> is a file that
+/// this process may not read, or null if the whole donated folder was unavailable.
 /// </summary>
 internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
 
@@ -31,11 +31,9 @@ internal sealed class ReplicaTable
     /// </summary>
     internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
 
-    /// <summary>Whether this replica object is still the one in use for its model and still uses the folder.</summary>
     internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) =>
         IsCurrent(replica) && replica.Folders.Contains(folder);
 
-    /// <summary>Finds a loaded model folder and its replica; null if it is not loaded.</summary>
     internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
         Models.GetValueOrDefault(key.Model) is { } replica
             && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;
@@ -139,8 +137,8 @@ internal sealed class ReplicaTable
     }
 
     /// <summary>
-    /// Reads at an offset from the start of a piece. The range must be within one torrent file, but may span several
-    /// files on disk.
+    /// Reads part of one model file, at an offset from the start of a piece. The file may be stored as several slice
+    /// files, or in several folders.
     /// </summary>
     private void Read(LocalReplica replica, int piece, long offset, Span<byte> buffer)
     {

@@ -55,7 +55,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
         new OpenFileLimitWarningKey(), $"The daemon has run out of file descriptors: {detail}",
         $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}", isResolved: After(_openFilesQuietTime));
 
-    /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
+    /// <summary>Returns false if there was no such warning.</summary>
     internal bool Clear(ReplicaWarningKey subject) => _warnings.TryRemove(subject, out _);
 
     internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
@@ -92,11 +92,11 @@ internal sealed class ReplicaWarnings(TimeProvider time)
 
     internal sealed record FullVolumeWarningKey(Guid Donation) : ReplicaWarningKey;
 
-    /// <summary>Identifies the warning that all slices in a donated folder are being verified again.</summary>
+    /// <summary>A donated folder or the database was rolled back, so the folder is being verified again.</summary>
     internal sealed record ReverifyingWarningKey(string Folder) : ReplicaWarningKey;
 
     internal sealed record OpenFileLimitWarningKey : ReplicaWarningKey;
 
-    /// <summary>Identifies the warning that files remain in a folder that is no longer donated.</summary>
+    /// <summary>Files remain in a folder that is no longer donated.</summary>
     internal sealed record LeftoverFilesWarningKey(string Folder) : ReplicaWarningKey;
 }

@@ -97,11 +97,9 @@ internal sealed class ReplicaWorkQueue
 
     /// <summary>
     /// Serves the user's own files in place. Completes once they are in the torrent engine and the database.
+    /// <paramref name="folder"/> is the user's folder, or a single file's parent. <paramref name="files"/> date from
+    /// when the files were hashed, and <paramref name="slices"/> are those that they cover completely (null: all).
     /// </summary>
-    /// <param name="content">The model.</param>
-    /// <param name="folder">The user's folder, or the parent folder of a single file.</param>
-    /// <param name="files">The files as they were when they were hashed.</param>
-    /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
         ValidatedModelMetadata content, string folder, ImmutableArray<UserFileFingerprint> files,
         SliceSet? slices = null)
@@ -144,7 +142,7 @@ internal sealed class ReplicaWorkQueue
     public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
         RunAsync(done => new StopSharingRequest(model, deleteFiles, done));
 
-    /// <summary>Cancels a drain of the node, restores the slices that it put in the trash, and counts them.</summary>
+    /// <summary>Cancels a drain, restores the drained slices from the trash, and returns their number.</summary>
     public Task<int> EndDrainAsync()
     {
         var done = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -199,7 +197,7 @@ internal sealed class ReplicaWorkQueue
     /// <summary>A task that faults when background work throws.</summary>
     internal Task Failed => _background.Failed;
 
-    /// <summary>Cancels the callers that wait for work to be done. Call when <see cref="ReplicaLoop"/> stops.</summary>
+    /// <summary>Cancels the tasks that await queued work. Call when <see cref="ReplicaLoop"/> stops.</summary>
     internal void Close() => _stopped.TrySetCanceled();
 
     private long NextSequence() => Interlocked.Increment(ref _sequence);

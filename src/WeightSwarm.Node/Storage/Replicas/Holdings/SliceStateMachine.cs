@@ -13,7 +13,7 @@ internal enum SliceState
     Fetching,
     /// <summary>Complete, and being made durable (fsync).</summary>
     Flushing,
-    /// <summary>Verified, durable, recorded and advertised.</summary>
+    /// <summary>Verified, flushed to disk, recorded in the database and advertised to peers.</summary>
     Held,
     /// <summary>Stored, but no longer advertised because it may be corrupt; awaiting re-verification.</summary>
     Suspect,
@@ -65,7 +65,6 @@ internal sealed class SliceStateMachine
         _ => false,
     };
 
-    /// <summary>Changes a slice's state.</summary>
     /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
     public void SetState(int slice, SliceState to)
     {

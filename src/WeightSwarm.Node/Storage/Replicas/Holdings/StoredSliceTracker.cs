@@ -92,8 +92,8 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Ends a slice's disk space reservation. Its partial data stays on disk, so the space is free only after
-    /// <see cref="SettleReservationsAsync"/>.
+    /// Marks a stopped fetch's space reservation for release. <see cref="SettleReservationsAsync"/> releases it, after
+    /// measuring how much of it the partial data has used.
     /// </summary>
     public void EndReservation(LocalReplica replica, int slice)
     {
@@ -142,13 +142,13 @@ internal sealed partial class StoredSliceTracker(
     }
 
     /// <summary>
-    /// Reports that the user added a model, which turns its slices in the reader cache into replicas.
+    /// Reports that the user added a model. Any slices of it that were only cached now count as replicas.
     /// </summary>
     public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
 
     /// <summary>
-    /// Reports that the eviction of a cached slice has ended. A slice that could not be deleted is reported as held
-    /// again, and is advertised as a replica from now on.
+    /// Reports that the eviction of a cached slice has ended. The state machine has already forgotten the slice, so one
+    /// that could not be deleted is reported as held again, and becomes an ordinary replica.
     /// </summary>
     public void PublishEvictionEnded(Hash256 model, int slice)
     {

@@ -35,7 +35,7 @@ internal sealed partial class ChangedFileVerifier(
     public bool IsUndecided(LocalModelKey key, FileChange change) =>
         change.SameSizeStamp is { } stamp && _different.GetValueOrDefault(key)?.GetValueOrDefault(stamp.Path) != stamp;
 
-    /// <summary>Clears a folder's cached verification failures, so that its changed files are read again.</summary>
+    /// <summary>Forgets which of a folder's files failed verification, so that they are no longer skipped.</summary>
     public void Reset(LocalModelKey key) => _different.Remove(key);
 
     /// <summary>
@@ -77,8 +77,8 @@ internal sealed partial class ChangedFileVerifier(
     }
 
     /// <summary>
-    /// Returns the files whose contents still match the model's hashes. If those hashes cannot be read, waits for the
-    /// retry delay and returns null.
+    /// Returns the files whose contents still match the model's hashes. If the hashes cannot be read, returns null
+    /// after 5 s, which delays the next attempt.
     /// </summary>
     private List<UserFileFingerprint>? FindSame(
         ValidatedModelMetadata content, LocalModelKey key, List<UserFileFingerprint> stamps, CancellationToken stopping)

@@ -63,7 +63,6 @@ internal sealed class LocalModelSeeder(
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
     }
 
-    /// <summary>Calls <see cref="IModelFolderObserver.OnDeletingAsync"/> on every observer.</summary>
     public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
@@ -80,8 +79,8 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>
-    /// Determines the file layout and flags of a model's subfolder in an available donated folder. If it has one file
-    /// per slice and the catalogue's slice size has since changed, also writes the original size into the subfolder.
+    /// Opens a model's subfolder in an available donated folder. If it has one file per slice and the catalogue's slice
+    /// size has since changed, also saves the slice size that those files were written with.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)

@@ -42,8 +42,8 @@ internal static class ModelSymlinkFolders
     }
 
     /// <summary>
-    /// Returns the path to show in messages. For a folder made by <see cref="Create"/>, that is the parent of the first
-    /// link's target.
+    /// Returns the folder that the user knows the files by, for messages. For a generated folder of symbolic links,
+    /// that is the folder that the first link points into; any other folder is returned unchanged.
     /// </summary>
     public static string GetOwnerFolder(StateFolder state, string folder)
     {
@@ -61,7 +61,7 @@ internal static class ModelSymlinkFolders
             .Select(path => isLinkFolder ? new FileInfo(path).LinkTarget ?? path : path)];
     }
 
-    /// <summary>Updates the database's paths of these folders after the state folder was moved or copied.</summary>
+    /// <summary>Corrects the link folders' paths in the database after the state folder was moved or copied.</summary>
     public static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
     {
         var root = GetRoot(state);

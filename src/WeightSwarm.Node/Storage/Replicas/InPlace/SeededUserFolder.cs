@@ -16,11 +16,13 @@ internal static class SeededUserFolder
     public static string GetSaveFolder(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
-    /// <summary>Returns the save path that <see cref="LinkUnchanged"/> fills while some files have changed.</summary>
+    /// <summary>
+    /// Returns the save path to use when some files have changed. It has links to only the unchanged ones.
+    /// </summary>
     public static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
         Path.Combine(GetSaveFolder(state, model), "unchanged");
 
-    /// <summary>Creates or corrects the link from the save folder to the user's folder.</summary>
+    /// <summary>Creates or corrects the symbolic link to the user's folder in the BitTorrent save path.</summary>
     public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
         Directory.CreateDirectory(saveFolder);
@@ -63,7 +65,7 @@ internal static class SeededUserFolder
             .Select(f => UserFileFingerprint.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
-    /// <summary>Returns the target of the link made by <see cref="Link"/>; null if there is none.</summary>
+    /// <summary>Returns the user's folder that a BitTorrent save path links to; null if it has no link.</summary>
     public static string? FindOwnerFolder(string saveFolder) =>
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
@@ -73,9 +75,9 @@ internal static class SeededUserFolder
         [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
-    /// Returns a file's current metadata if that has changed but the contents probably have not; otherwise null. The
-    /// contents are assumed intact if only the inode number differs. They are also assumed intact if the file has the
-    /// same size and is named after its hash: programs may touch or redownload such files, but never edit them.
+    /// Returns a file's new metadata if its contents have probably survived the change; otherwise null. That is assumed
+    /// in two cases: only the inode number differs, or the size is the same and the file is named after its hash.
+    /// Programs may touch or download such a file again, but never edit it.
     /// </summary>
     public static UserFileFingerprint? FindRenewedStamp(string folder, UserFileFingerprint file)
     {

@@ -18,8 +18,8 @@ internal sealed partial class UnchangedFileRecogniser(
     private const int MaxSampledFiles = 16;
 
     /// <summary>
-    /// Returns the model with the recorded inode numbers and timestamps of its unchanged files updated. Files whose
-    /// contents differ keep their old values.
+    /// Stores the new inode number and timestamp of each file whose contents are unchanged, and returns the updated
+    /// folder record. Other files keep their old values.
     /// </summary>
     public async Task<LocalModelFolder> RecogniseAsync(
         ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)

@@ -4,9 +4,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Remembers the changes to the user's own files that <see cref="UserFileSeeder"/> last acted on, perhaps after a read
-/// error. <see cref="UserFileMonitor"/> compares with these, not with its own last poll, or it would miss a file that
-/// disappeared and returned between two polls.
+/// Remembers which changes to the user's own files <see cref="UserFileSeeder"/> last handled. The seeder can notice a
+/// change first, through a read error. <see cref="UserFileMonitor"/> therefore compares with this record and not with
+/// its own last poll, or it would miss a file that disappeared and returned between two polls.
 /// </summary>
 internal sealed class UserFileChangeTracker
 {
@@ -14,7 +14,7 @@ internal sealed class UserFileChangeTracker
 
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
-    /// <summary>Whether <see cref="Set"/> was last called with the same changes for this folder.</summary>
+    /// <summary>Whether exactly these changes to a folder's files have already been handled.</summary>
     public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Format(changes);
 

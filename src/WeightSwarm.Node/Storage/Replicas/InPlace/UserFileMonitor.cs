@@ -49,7 +49,6 @@ internal sealed partial class UserFileMonitor(
         base.Dispose(disposing);
     }
 
-    /// <summary>Waits for a change notification; returns false on timeout.</summary>
     private async Task<bool> WaitForSignalAsync(TimeSpan wait, CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(wait, clock.Time);

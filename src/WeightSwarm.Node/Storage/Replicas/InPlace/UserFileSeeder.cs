@@ -24,11 +24,8 @@ internal sealed partial class UserFileSeeder(
     // In-place models of which nothing is currently served because their files changed.
     private readonly SortedDictionary<Hash256, ValidatedModelMetadata> _changed = [];
 
-    /// <summary>
-    /// Starts serving files that the user has added and that were just hashed; they may be only part of a model.
-    /// </summary>
-    /// <exception cref="IOException">The files are only part of a model that is already in a donated
-    /// folder.</exception>
+    /// <summary>Starts serving files that the user has just added and hashed: all of a model, or part of it.</summary>
+    /// <exception cref="IOException">They are incomplete, and the model is already in a donated folder.</exception>
     public async Task AdoptAsync(ReplicaWorkQueue.SeedUserFilesRequest adopt, CancellationToken stopping)
     {
         var entry = adopt.Content.Entry;
@@ -211,7 +208,9 @@ internal sealed partial class UserFileSeeder(
         return changes;
     }
 
-    /// <summary>Forgets the model's other folders in which every file has changed or gone: the user moved it.</summary>
+    /// <summary>
+    /// Forgets the folders that the user has moved the model out of: all their files have changed or gone.
+    /// </summary>
     private void ForgetOldLocations(LocalModelKey key)
     {
         warnings.ClearModel(key.Model);
@@ -242,7 +241,6 @@ internal sealed partial class UserFileSeeder(
         await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
-    /// <summary>Whether a model has no slices to serve, re-verify or scan for.</summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
         && !store.Models.Flags.Has(key, ModelFolderFlag.Scan);

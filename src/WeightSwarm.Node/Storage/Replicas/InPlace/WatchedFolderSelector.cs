@@ -31,7 +31,6 @@ internal static class WatchedFolderSelector
                 yield return new WatchedFolder(target, "", IsRecursive: false);
     }
 
-    /// <summary>Returns the folder of a link's target; null if the file is not a link or is missing.</summary>
     private static string? GetTargetFolder(string path)
     {
         try

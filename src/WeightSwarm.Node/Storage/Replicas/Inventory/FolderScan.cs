@@ -37,13 +37,13 @@ internal sealed class FolderScan
 
     public ReplicaFolder Folder { get; }
 
-    /// <summary>The folder's count of deletions and moves when the scan started, to detect a stale result.</summary>
+    /// <summary>The value of <see cref="FolderScanState.Changes"/> at the start, to detect a stale result.</summary>
     public int Changes { get; }
 
     /// <summary>The slices that were stored in any of the model's folders when the scan started.</summary>
     public SliceSet Stored { get; }
 
-    /// <summary>The slices that the database does not list in this folder, excluding deleted ones.</summary>
+    /// <summary>The slices to look for: those that are neither recorded in this folder nor deleted from it.</summary>
     public SliceSet Candidates { get; }
 
     public long ReadFingerprint() => ModelFolderInspector.GetFingerprint(_model);
@@ -51,8 +51,8 @@ internal sealed class FolderScan
     public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
 
     /// <summary>
-    /// Verifies the slices found on disk, and punches holes where the unusable ones are filled with zeros. Stops early
-    /// once <paramref name="isLoaded"/> returns false.
+    /// Verifies the slices found on disk. In those that are corrupt or stored elsewhere, deallocates all-zero blocks.
+    /// Stops early once <paramref name="isLoaded"/> returns false.
     /// </summary>
     public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
     {

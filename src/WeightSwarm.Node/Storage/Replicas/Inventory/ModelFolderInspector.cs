@@ -55,7 +55,7 @@ internal static class ModelFolderInspector
         return SliceSet.Create(found);
     }
 
-    /// <summary>Returns how many bytes of a slice already take up space in the folder.</summary>
+    /// <summary>Returns how many of a slice's bytes are allocated on disk, as opposed to sparse holes.</summary>
     /// <exception cref="IOException">A file cannot be opened.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
     public static long CountDataBytes(StoredModelSnapshot model, int slice)

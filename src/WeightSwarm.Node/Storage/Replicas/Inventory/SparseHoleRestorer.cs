@@ -12,11 +12,11 @@ internal static class SparseHoleRestorer
     private const int BlockBytes = 1 << 20;
 
     /// <summary>
-    /// Punches holes over a range's all-zero blocks, if it seems to have been sparse. Returns the bytes freed.
+    /// Deallocates a range's all-zero blocks, and returns the bytes freed. Skips a range unless it starts with zeros,
+    /// or failed verification despite having no holes.
     /// </summary>
     /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
-    /// <param name="isKnownIncomplete">Whether the slice failed verification. If false, the range is left alone unless
-    /// it starts with zeros.</param>
+    /// <param name="isKnownIncomplete">Whether the slice failed verification.</param>
     /// <param name="writeLock">Held while a block is read and punched, so that no writer comes in between.</param>
     /// <param name="isUnused">Called under the lock; false ends the work.</param>
     /// <exception cref="IOException">The disk failed.</exception>

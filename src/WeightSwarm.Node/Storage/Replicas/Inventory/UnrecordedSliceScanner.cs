@@ -64,7 +64,9 @@ internal sealed partial class UnrecordedSliceScanner(
             .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
     }
 
-    /// <summary>Flushes the intact slices that a scan found, so that they count as replicas again.</summary>
+    /// <summary>
+    /// Starts an fsync of the intact slices that a scan found, after which they count as replicas again.
+    /// </summary>
     public async Task OnScannedAsync(ScanCompleted completed, CancellationToken stopping)
     {
         var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
@@ -152,7 +154,7 @@ internal sealed partial class UnrecordedSliceScanner(
         "{Model}: found {Slices} complete slices in {Folder} that are not in the database")]
     private partial void LogFound(string model, int slices, string folder);
 
-    [LoggerMessage(2097, LogLevel.Debug, "Cannot scan {Folder} for unrecorded slices; will retry: {Problem}")]
+    [LoggerMessage(2097, LogLevel.Debug, "Cannot scan {Folder} for data not in the database; will retry: {Problem}")]
     private partial void LogFailed(string folder, string problem);
 
     [LoggerMessage(2098, LogLevel.Information, "{Model}: freed {Bytes} bytes in {Folder} by making files sparse again")]

@@ -27,10 +27,11 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
     /// <summary>The bytes that the planned moves will write to each donated folder, by its id.</summary>
     public Dictionary<Guid, long> PlannedBytes { get; } = [];
 
-    /// <summary>Plans moves out of a donated folder; returns a request for the space still to be freed.</summary>
-    /// <param name="source">The folder to free space in.</param>
-    /// <param name="demand">May include <see cref="ReplicaFolder.Duplicates"/>; the result never does.</param>
-    /// <param name="useOtherDonations">False if the whole node is being emptied.</param>
+    /// <summary>
+    /// Plans moves out of a donated folder, and returns a request for the space still to be freed. Redundant copies
+    /// (<see cref="ReplicaFolder.Duplicates"/>) are dealt with first, and never appear in that request.
+    /// <paramref name="useOtherDonations"/> is false if the whole node is being emptied.
+    /// </summary>
     public FreeUpSpaceRequest Plan(DonatedFolderStatus source, FreeUpSpaceRequest demand, bool useOtherDonations)
     {
         var folders = table.ListFolders(source.Donation.Id).OrderBy(each => each.Folder.Key.Model).ToList();

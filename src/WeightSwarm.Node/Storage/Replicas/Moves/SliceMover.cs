@@ -40,7 +40,9 @@ internal sealed partial class SliceMover(
     internal sealed record MoveCompleted(MoveBatch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
         : ReplicaWorkQueue.WorkItem;
 
-    /// <summary>Starts copying up to 4 GiB of the first move that is ready, unless a copy is running.</summary>
+    /// <summary>
+    /// Starts copying one batch of slices (up to 4 GiB) for the first move that can run, unless a batch is running.
+    /// </summary>
     public async Task UpdateAsync(IEnumerable<SliceMove> moves, CancellationToken stopping)
     {
         // A batch on a hanging disk may never end, but its model is unloaded then.
@@ -143,8 +145,8 @@ internal sealed partial class SliceMover(
     }
 
     /// <summary>
-    /// Postpones local moves from the source folder for a minute. Meanwhile its space can be freed only by handing
-    /// slices over to peers.
+    /// Blocks moves out of the source folder for a minute, and returns null (no batch). Meanwhile its slices can go
+    /// only to peers.
     /// </summary>
     private MoveBatch? Postpone(SliceMove move)
     {

@@ -43,8 +43,8 @@ internal sealed partial class DonatedVolumeMonitor(
     }
 
     /// <summary>
-    /// Runs <see cref="UpdateAsync"/>, and returns whether a change such as an unmount reloaded the model. Call after
-    /// an I/O error: true means that the change caused it, and no data was lost.
+    /// Checks the disks after an I/O error, and returns whether the model had to be reloaded. If so, a disk change such
+    /// as an unmount caused the error, and no data was lost.
     /// </summary>
     public async Task<bool> HasDiskChangedAsync(LocalReplica replica, CancellationToken stopping)
     {
@@ -106,7 +106,7 @@ internal sealed partial class DonatedVolumeMonitor(
         warnings.Set(
             new ReplicaWarnings.ReverifyingWarningKey(donation.Path),
             $"Some copies on this node do not count in the network until they have been verified again: {reason}",
-            "They are being verified in the background; to finish sooner, run `weightswarm verify`",
+            "These copies are being verified in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)
                 .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
     }

@@ -16,7 +16,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 internal sealed class LostDiskReporter(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
-    /// <summary>Reports only the slices that a peer can supply and that fit in the free donated space.</summary>
+    /// <summary>
+    /// Marks overdue slices as lost, but only those that a peer can supply and that fit on other disks.
+    /// </summary>
     public async Task UpdateAsync(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {

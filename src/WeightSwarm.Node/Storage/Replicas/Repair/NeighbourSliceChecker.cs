@@ -4,9 +4,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Checks whether corruption extends into neighbouring slices, as with a replaced file or a run of bad sectors.
-/// Otherwise a bad neighbour would stay advertised until the next scrub, whose finding would then interrupt the running
-/// repair.
+/// Checks whether corruption extends into the adjacent slices, as with a replaced file or a run of bad sectors. Without
+/// this, such a slice would stay advertised until the next scrub, and finding it then would interrupt the repair.
 /// </summary>
 internal sealed class NeighbourSliceChecker(Func<IScrubReader> readers, StoredSliceTracker holdings)
 {

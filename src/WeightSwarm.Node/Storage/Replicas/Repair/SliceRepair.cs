@@ -165,8 +165,8 @@ internal sealed partial class SliceRepair(
     }
 
     /// <summary>
-    /// Reports a slice that cannot be repaired as a failed fetch. If no peer has it, protects its intact pieces from
-    /// deletion, since they are the last copy.
+    /// Gives up repairing a slice, and tells the planner that its fetch failed. If no peer has the slice, protects its
+    /// intact pieces from deletion, since they are the last copy.
     /// </summary>
     private async Task GiveUpAsync(
         LocalReplica replica, ReplicaFolder folder, SliceVerificationResult finding, CancellationToken stopping)
@@ -191,7 +191,7 @@ internal sealed partial class SliceRepair(
             if (willFetch || folder.Partial.Contains(slice))
                 warnings.Set(
                     new ReplicaWarnings.MissingFilesWarningKey(path), $"{replica.Entry.Model}: {file} is missing",
-                    $"If the folder is on a pool of disks, mount all of them{Container.MountAdvice}. The " +
+                    $"If the folder is on a pool of disks, mount all of them{Container.MountAdvice}. The missing " +
                     "file is served again when it reappears, or is fetched from a node that has it",
                     replica.Entry.ModelId, () => IsOver() || File.Exists(file));
             return;
@@ -210,7 +210,7 @@ internal sealed partial class SliceRepair(
     }
 
     [LoggerMessage(2070, LogLevel.Warning,
-        "{Model}: slice {Slice} has {Pieces} bad pieces, {Bytes} bytes: {What}")]
+        "{Model}: slice {Slice} has {Pieces} bad torrent pieces ({Bytes} bytes in total): {What}")]
     private partial void LogDamaged(string model, int slice, int pieces, long bytes, string what);
 
     [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be repaired now: {Problem}")]

@@ -23,7 +23,10 @@ internal sealed partial class UnrecordedReplicaFinder(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The inputs of a search, compared every second. A change starts the next search early.</summary>
+    /// <summary>
+    /// The state that a disk search depends on: the stored entries, the numbers of donated folders and catalogued
+    /// models, and the timings. A change starts the next search early.
+    /// </summary>
     private sealed record DiskSearchInputs(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)

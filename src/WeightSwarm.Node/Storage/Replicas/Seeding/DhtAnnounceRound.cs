@@ -18,7 +18,7 @@ internal sealed class DhtAnnounceRound
     private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns the next torrents to announce, each only once per instance. Hybrid torrents come before v1 torrents, and
+    /// Returns the next torrents that this round has not announced yet. Hybrid torrents come before v1 torrents, and
     /// models with the fewest holders first. The list of models may grow between calls.
     /// </summary>
     public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)

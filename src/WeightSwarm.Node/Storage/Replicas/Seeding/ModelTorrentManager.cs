@@ -126,8 +126,7 @@ internal sealed partial class ModelTorrentManager(
         CancelAndUnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
 
     /// <summary>
-    /// Reports a model's fetches as failed, and removes it from the engine and the table. Returns whether the engine
-    /// closed the files in time.
+    /// Reports a model's fetches as failed, and unloads it. Returns whether its files were closed in time.
     /// </summary>
     public Task<bool> CancelAndUnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
     {
@@ -139,7 +138,6 @@ internal sealed partial class ModelTorrentManager(
     public Task UnloadAsync(LocalReplica replica, CancellationToken stopping) =>
         UnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
 
-    /// <summary>Stops serving and fetching a model. Returns whether the engine closed its files in time.</summary>
     private async Task<bool> UnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
     {
         foreach (var slice in replica.Reserved.Keys.ToList()) holdings.EndReservation(replica, slice);

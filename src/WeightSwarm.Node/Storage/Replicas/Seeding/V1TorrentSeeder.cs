@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// </summary>
 internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1TorrentSeeder> log)
 {
-    /// <summary>Recreates a model's v1 torrent if <see cref="LocalReplica.Held"/> has changed.</summary>
+    /// <summary>Recreates a model's v1 torrent if the set of slices that this node holds has changed.</summary>
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         // While slices keep arriving, wait and recreate it once at the end.
