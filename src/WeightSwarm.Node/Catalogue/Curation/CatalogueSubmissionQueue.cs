@@ -15,8 +15,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
-    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own,
-    NodeStore store,
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own, NodeStore store,
     SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
     : BackgroundLoop(failure)
 {

@@ -55,7 +55,7 @@ internal sealed class CuratorPermissionService(
     public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var curator = await inbox.QueryAsync(core => FindCurator(GetCharter(core), node), cancellation);
+        var curator = await inbox.QueryAsync(core => FindCurator(core, node), cancellation);
         return await RemoveAsync(founder, curator, sinceMs, cancellation);
     }
 
@@ -107,10 +107,9 @@ internal sealed class CuratorPermissionService(
         return RecordBodyCodec.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
     }
 
-    private static Charter GetCharter(SwarmCore? core) => core?.Charter ?? throw SwarmCoreWorkQueue.NoNetwork();
-
-    private static Curator FindCurator(Charter charter, string text)
+    private static Curator FindCurator(SwarmCore? core, string text)
     {
+        var charter = core?.Charter ?? throw SwarmCoreWorkQueue.NoNetwork();
         var key = NodeIdPrefixResolver.Find(
             text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
         return charter.Curators.First(c => c.Key == key);

@@ -5,8 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Adds branches, tags and former names to a model that is already in the catalogue.</summary>
-internal sealed class ModelAliasRecorder(
-    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
+internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
     /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested

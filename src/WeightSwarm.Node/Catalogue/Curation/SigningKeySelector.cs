@@ -49,8 +49,6 @@ internal sealed class SigningKeySelector(
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
             "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
-        return new CatalogueSigningKey(
-            new RecordSigner(founder, id, store.Sequence), Curator: null)
-        { Founder = founder };
+        return new(new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }
 }

@@ -22,8 +22,7 @@ internal sealed class GitCommitProofPrefetcher(
         while (true)
         {
             // Poll quickly until the network's timing profile is known.
-            var timings =
-                (await inbox.GetCharterAsync(stopping))?.Policy.Timings ?? TimingProfile.Drill;
+            var timings = (await inbox.GetCharterAsync(stopping))?.Policy.Timings ?? TimingProfile.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
             foreach (var entry in ListHeldWithProof(await inbox.GetSnapshotAsync(stopping)))
                 if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)

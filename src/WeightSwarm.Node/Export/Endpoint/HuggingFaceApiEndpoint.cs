@@ -22,16 +22,12 @@ internal sealed class HuggingFaceApiEndpoint(
         {
             await RouteAsync(context);
         }
-        catch (ModelEndpointException error)
+        catch (Exception e) when (e is ModelEndpointException or IOException or UnauthorizedAccessException)
         {
+            var error = e as ModelEndpointException
+                ?? ModelEndpointException.Unavailable($"cannot read the data right now: {e.Message}");
             if (context.Response.HasStarted) context.Abort();
             else await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            if (context.Response.HasStarted) context.Abort();
-            else await HuggingFaceResponseWriter.WriteErrorAsync(
-                context, ModelEndpointException.Unavailable($"cannot read the data right now: {e.Message}"));
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -157,33 +153,30 @@ internal sealed class HuggingFaceApiEndpoint(
 
     private async Task HandleApiAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
     {
-        var withBlobs = IsSet(context, "blobs");
+        Action<Utf8JsonWriter> write;
         switch (target.Operation)
         {
             case "" or "revision":
                 // pipeline() names no revision. Downloads do, and must not wait for a card that they may not want.
                 var task = await tasks.ReadAsync(revision, mayFetch: target.Operation == "", context);
-                await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json => HuggingFaceApiJsonWriter.WriteInfo(json, revision, task, withBlobs));
+                write = json => HuggingFaceApiJsonWriter.WriteInfo(json, revision, task, IsSet(context, "blobs"));
                 break;
             case "tree":
-                await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json => WriteTree(json, context, revision, target.Path));
+                write = json => WriteTree(json, context, revision, target.Path);
                 break;
             case "commits":
-                await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json => HuggingFaceApiJsonWriter.WriteCommits(json, revision.Revision));
+                write = json => HuggingFaceApiJsonWriter.WriteCommits(json, revision.Revision);
                 break;
             case "paths-info":
-                var (paths, expandValue) = await ReadPathsAsync(context);
-                await HuggingFaceResponseWriter.WriteJsonAsync(
-                    context, json => HuggingFaceApiJsonWriter.WritePaths(json, revision, paths, expandValue));
+                var (paths, expand) = await ReadPathsAsync(context);
+                write = json => HuggingFaceApiJsonWriter.WritePaths(json, revision, paths, expand);
                 break;
             default:
                 throw new ModelEndpointException(
                     StatusCodes.Status404NotFound, "EntryNotFound",
                     "a WeightSwarm node does not serve files through Xet; set HF_HUB_DISABLE_XET=1");
         }
+        await HuggingFaceResponseWriter.WriteJsonAsync(context, write);
     }
 
     private async Task HandleOtherAsync(HttpContext context, string[] parts)

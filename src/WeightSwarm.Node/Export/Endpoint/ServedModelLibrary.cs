@@ -116,7 +116,8 @@ internal sealed class ServedModelLibrary(
     {
         lock (_lock)
         {
-            var found = _cache.FirstOrDefault(cached => IsSame(cached.Revision.Entries, named.Entries));
+            var found = _cache.FirstOrDefault(
+                cached => cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey)));
             if (found is null) return null;
             _cache.Remove(found);
             _cache.AddFirst(found);
@@ -132,9 +133,6 @@ internal sealed class ServedModelLibrary(
             if (_cache.Count > MaxCached) _cache.RemoveLast();
         }
     }
-
-    private static bool IsSame(ImmutableArray<Entry> left, ImmutableArray<Entry> right) =>
-        left.Select(GetCacheKey).SequenceEqual(right.Select(GetCacheKey));
 
     // A commit proof may be added later, and another network may slice the model differently.
     private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(Entry entry) =>

@@ -3,34 +3,28 @@ using WeightSwarm.Core.Content.Provenance;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>A model revision and its catalogued files, keyed by path in ordinal order. Immutable.</summary>
-internal sealed class ServedModelRevision
+/// <param name="revision">The catalogue entries.</param>
+/// <param name="files">The files of the entries whose file lists were available.</param>
+/// <param name="listing">The names in the commit; null without a commit proof.</param>
+internal sealed class ServedModelRevision(
+    CataloguedRevision revision, IReadOnlyDictionary<string, ServedModelFile> files, CommitFileListing? listing)
 {
-    private readonly CommitFileListing? _listing;
+    public CataloguedRevision Revision => revision;
 
-    /// <param name="revision">The catalogue entries.</param>
-    /// <param name="files">The files of the entries whose file lists were available.</param>
-    /// <param name="listing">The names in the commit; null without a commit proof.</param>
-    public ServedModelRevision(
-        CataloguedRevision revision, IReadOnlyDictionary<string, ServedModelFile> files, CommitFileListing? listing)
-    {
-        (Revision, Files, _listing) = (revision, files, listing);
-        // Even an entry for a whole commit omits junk and secrets, so only a proof shows that nothing is missing.
-        IsPartial = IsGitCommit(revision) && listing?.IsCoveredBy(files.Keys) != true;
-        MayLackQuantisations = !IsGitCommit(revision) && !IsFromOllamaRegistry(revision) && files.Keys.Any(IsGguf);
-    }
+    public IReadOnlyDictionary<string, ServedModelFile> Files => files;
 
-    public CataloguedRevision Revision { get; }
-
-    public IReadOnlyDictionary<string, ServedModelFile> Files { get; }
-
-    /// <summary>Whether the revision is a git commit that may have more files than <see cref="Files"/>.</summary>
-    public bool IsPartial { get; }
+    /// <summary>
+    /// Whether the revision is a git commit that may have more files than <see cref="Files"/>. Even an entry for a
+    /// whole commit omits junk and secrets, so only a commit proof shows that nothing is missing.
+    /// </summary>
+    public bool IsPartial { get; } = IsGitCommit(revision) && listing?.IsCoveredBy(files.Keys) != true;
 
     /// <summary>
     /// Whether Hugging Face may have quantisations of this model that this revision lacks. True for GGUF files with no
     /// known Git commit, such as those imported from LM Studio.
     /// </summary>
-    public bool MayLackQuantisations { get; }
+    public bool MayLackQuantisations { get; } =
+        !IsGitCommit(revision) && !IsFromOllamaRegistry(revision) && files.Keys.Any(IsGguf);
 
     public static bool IsGguf(string path) => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase);
 
@@ -44,7 +38,7 @@ internal sealed class ServedModelRevision
 
     /// <summary>Whether a path is missing from the catalogued files but may exist in the upstream repository.</summary>
     public bool MayOmit(string path) => !Files.ContainsKey(path)
-        && (IsPartial ? _listing?.GetState(path) != PresenceInCommit.Absent : MayLackQuantisations && IsGguf(path));
+        && (IsPartial ? listing?.GetState(path) != PresenceInCommit.Absent : MayLackQuantisations && IsGguf(path));
 
     /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) => Files.GetValueOrDefault(path) ?? throw CreateNotFoundError(path);
@@ -55,6 +49,6 @@ internal sealed class ServedModelRevision
     /// </summary>
     public ModelEndpointException CreateNotFoundError(string path) => MayOmit(path)
         ? ModelEndpointException.FileNotPreserved(
-            Revision, path, _listing?.GetState(path) == PresenceInCommit.Present)
+            Revision, path, listing?.GetState(path) == PresenceInCommit.Present)
         : ModelEndpointException.FileNotFound(path, Revision.Commit);
 }

@@ -7,21 +7,15 @@ namespace WeightSwarm.Node.Export.Restore;
 /// window takes pieces evenly from all model slices. All nodes that store them can therefore send concurrently, and a
 /// slow one cannot occupy the whole window.
 /// </summary>
-internal sealed class PieceDownloadWindow
+/// <param name="pieces">The pieces to download.</param>
+/// <param name="piecesPerSlice">As in the model's entry.</param>
+/// <param name="capacity">The most pieces in the window; at least 1.</param>
+/// <param name="run">How many consecutive pieces enter together; from 1 to the capacity.</param>
+internal sealed class PieceDownloadWindow(IEnumerable<int> pieces, int piecesPerSlice, int capacity, int run)
 {
-    private readonly int _piecesPerSlice, _capacity, _run;
-    private readonly SortedDictionary<int, PerSlicePieceQueue> _slices = [];
-
-    /// <param name="pieces">The pieces to download.</param>
-    /// <param name="piecesPerSlice">As in the model's entry.</param>
-    /// <param name="capacity">The most pieces in the window; at least 1.</param>
-    /// <param name="run">How many consecutive pieces enter together; from 1 to the capacity.</param>
-    public PieceDownloadWindow(IEnumerable<int> pieces, int piecesPerSlice, int capacity, int run)
-    {
-        (_piecesPerSlice, _capacity, _run) = (piecesPerSlice, capacity, run);
-        foreach (var slice in pieces.GroupBy(piece => piece / piecesPerSlice))
-            _slices[slice.Key] = new PerSlicePieceQueue([.. slice], []);
-    }
+    private readonly SortedDictionary<int, PerSlicePieceQueue> _slices = new(pieces
+        .GroupBy(piece => piece / piecesPerSlice)
+        .ToDictionary(slice => slice.Key, slice => new PerSlicePieceQueue([.. slice], [])));
 
     private sealed record PerSlicePieceQueue(SortedSet<int> Waiting, List<int> Active);
 
@@ -29,7 +23,7 @@ internal sealed class PieceDownloadWindow
     public IEnumerable<int> Active => _slices.Values.SelectMany(slice => slice.Active);
 
     /// <summary>Removes a delivered piece from those selected for download, making room for another.</summary>
-    public void Complete(int piece) => _slices[piece / _piecesPerSlice].Active.Remove(piece);
+    public void Complete(int piece) => _slices[piece / piecesPerSlice].Active.Remove(piece);
 
     /// <summary>
     /// Fills the window to its capacity. Slices without an online source (<paramref name="sourceless"/>) come last.
@@ -41,12 +35,12 @@ internal sealed class PieceDownloadWindow
             queue.Waiting.UnionWith(queue.Active);
             queue.Active.Clear();
         }
-        for (var free = _capacity - Active.Count(); free >= _run;)
+        for (var free = capacity - Active.Count(); free >= run;)
         {
             if (_slices.Where(slice => slice.Value.Waiting.Count > 0)
                 .OrderBy(slice => (sourceless.Contains(slice.Key), slice.Value.Active.Count))
                 .FirstOrDefault().Value is not { } next) return;
-            var entering = next.Waiting.Take(_run).ToList();
+            var entering = next.Waiting.Take(run).ToList();
             next.Waiting.ExceptWith(entering);
             next.Active.AddRange(entering);
             free -= entering.Count;

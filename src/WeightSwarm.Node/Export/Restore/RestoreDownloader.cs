@@ -54,9 +54,7 @@ internal sealed class RestoreDownloader(
     /// Verified pieces are saved on cancellation.
     /// </summary>
     /// <exception cref="CommandException">The disk is full or faulty.</exception>
-    public async Task<bool> RunAsync(
-        RestoreSourceConnector sources, TimeSpan timeout,
-        CancellationToken cancellation)
+    public async Task<bool> RunAsync(RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
     {
         var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
         DownloadAttemptOutcome end;
@@ -67,8 +65,7 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<DownloadAttemptOutcome> RunRoundAsync(
-        TorrentPoller poller, RestoreSourceConnector sources, TimeSpan timeout,
-        CancellationToken cancellation)
+        TorrentPoller poller, RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
     {
         _isChecked = false;
         _key = await engine.AddAsync(new TorrentSpec
@@ -93,8 +90,7 @@ internal sealed class RestoreDownloader(
     }
 
     private async Task<DownloadAttemptOutcome> PollUntilDoneAsync(
-        TorrentPoller poller, RestoreSourceConnector sources, StallDetector stall,
-        CancellationToken cancellation)
+        TorrentPoller poller, RestoreSourceConnector sources, StallDetector stall, CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         var earlier = FetchedBytes;
@@ -121,8 +117,7 @@ internal sealed class RestoreDownloader(
         return DownloadAttemptOutcome.Done;
     }
 
-    private async Task ConnectAsync(
-        RestoreSourceConnector sources, CancellationToken cancellation)
+    private async Task ConnectAsync(RestoreSourceConnector sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
         _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;

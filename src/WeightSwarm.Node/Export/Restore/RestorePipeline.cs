@@ -52,19 +52,12 @@ internal sealed class RestorePipeline(
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         var published = RestoredFileMover.Publish(root, folder, selection.Files);
-        if (published.Outcome != RestoreMoveStatus.Complete) throw new CommandException(
-            published.Outcome switch
-            {
-                RestoreMoveStatus.Collision => CommandExitCode.Refused,
-                RestoreMoveStatus.NoSpace => CommandExitCode.NoSpace,
-                _ => CommandExitCode.Failure,
-            },
-            published.Outcome switch
-            {
-                RestoreMoveStatus.Collision => "exists",
-                RestoreMoveStatus.NoSpace => "no-space",
-                _ => "publish",
-            }, published.Reason);
+        if (published.Outcome != RestoreMoveStatus.Complete) throw published.Outcome switch
+        {
+            RestoreMoveStatus.Collision => new(CommandExitCode.Refused, "exists", published.Reason),
+            RestoreMoveStatus.NoSpace => new(CommandExitCode.NoSpace, "no-space", published.Reason),
+            _ => new CommandException(CommandExitCode.Failure, "publish", published.Reason),
+        };
         staging.Delete();
     }
 

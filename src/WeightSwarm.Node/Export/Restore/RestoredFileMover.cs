@@ -30,21 +30,11 @@ internal sealed record RestoreMoveResult(RestoreMoveStatus Outcome, string Reaso
 /// checked first, and each move uses renameat2(2) with RENAME_NOREPLACE. For a dangling link in a Hugging Face cache,
 /// the link is kept and its blob restored.
 /// </summary>
-internal sealed class RestoredFileMover
+internal sealed class RestoredFileMover(string staging, string target, ImmutableArray<ManifestFile> files)
 {
-    private readonly string _staging;
-    private readonly string _target;
-    private readonly ImmutableArray<ManifestFile> _files;
     private readonly SortedSet<string> _folders = new(StringComparer.Ordinal);
     private readonly List<(string From, string To)> _moved = [];
     private readonly List<string> _created = [];
-
-    private RestoredFileMover(string staging, string target, ImmutableArray<ManifestFile> files)
-    {
-        _staging = staging;
-        _target = target;
-        _files = files;
-    }
 
     /// <summary>
     /// Moves a manifest's files, which the caller has verified, from <paramref name="stagingFolder"/> to
@@ -61,13 +51,13 @@ internal sealed class RestoredFileMover
         if (FindCollision() is { } collision) return new RestoreMoveResult(RestoreMoveStatus.Collision, collision);
         try
         {
-            foreach (var file in _files) PrepareFile(file);
-            CreateFolder(_target);
-            foreach (var folder in _folders) CreateFolder(Path.Combine(_target, folder));
-            foreach (var file in _files)
+            foreach (var file in files) PrepareFile(file);
+            CreateFolder(target);
+            foreach (var folder in _folders) CreateFolder(Path.Combine(target, folder));
+            foreach (var file in files)
                 if (Move(file) is { } fault)
                     return RollBack(fault);
-            foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(_target).Distinct())
+            foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(target).Distinct())
                 FileFlusher.FlushFolder(folder);
             foreach (var folder in _created) FileFlusher.FlushFolder(Path.GetDirectoryName(folder) ?? "/");
             return new RestoreMoveResult(RestoreMoveStatus.Complete, "");
@@ -76,15 +66,15 @@ internal sealed class RestoredFileMover
         {
             return RollBack(new RestoreMoveResult(
                 DiskErrorClassifier.IsNoSpace(e) ? RestoreMoveStatus.NoSpace : RestoreMoveStatus.Failed,
-                $"cannot write to '{_target}': {e.Message}"));
+                $"cannot write to '{target}': {e.Message}"));
         }
     }
 
     private string? FindStagingFault()
     {
-        foreach (var file in _files)
+        foreach (var file in files)
         {
-            var path = Path.Combine(_staging, file.Path);
+            var path = Path.Combine(staging, file.Path);
             var stamp = LinuxFiles.Stat(path, followLinks: false, out var error);
             if (stamp is null && error == LinuxFiles.NotFound && file.Bytes == 0) continue;
             if (stamp is null) return $"'{path}' is missing: {LinuxFiles.Describe(error)}; fetch it again";
@@ -98,33 +88,33 @@ internal sealed class RestoredFileMover
 
     private string? FindCollision()
     {
-        if (FileChangeStamp.Read(_target) is { Kind: not FileKind.Folder })
-            return $"'{_target}' is not a folder; choose another path";
-        foreach (var file in _files)
+        if (FileChangeStamp.Read(target) is { Kind: not FileKind.Folder })
+            return $"'{target}' is not a folder; choose another path";
+        foreach (var file in files)
         {
             for (var slash = file.Path.IndexOf('/'); slash >= 0; slash = file.Path.IndexOf('/', slash + 1))
                 _folders.Add(file.Path[..slash]);
-            if (GetKind(file.Path) is not null && ResolveDestination(file) == Path.Combine(_target, file.Path))
-                return $"'{Path.Combine(_target, file.Path)}' already exists and will not be replaced; move it away " +
+            if (GetKind(file.Path) is not null && ResolveDestination(file) == Path.Combine(target, file.Path))
+                return $"'{Path.Combine(target, file.Path)}' already exists and will not be replaced; move it away " +
                     "or restore into an empty folder";
         }
         foreach (var folder in _folders)
             if (GetKind(folder) is not (null or FileKind.Folder))
-                return $"'{Path.Combine(_target, folder)}' is not a folder, but the model has a folder of that name; " +
+                return $"'{Path.Combine(target, folder)}' is not a folder, but the model has a folder of that name; " +
                     "move it away";
         return null;
     }
 
     private FileKind? GetKind(string path) =>
-        LinuxFiles.Stat(Path.Combine(_target, path), followLinks: false, out _)?.Kind;
+        LinuxFiles.Stat(Path.Combine(target, path), followLinks: false, out _)?.Kind;
 
     private string ResolveDestination(ManifestFile file) =>
-        HuggingFaceCacheLinkResolver.ResolveDestination(Path.Combine(_target, file.Path));
+        HuggingFaceCacheLinkResolver.ResolveDestination(Path.Combine(target, file.Path));
 
     // Flush the data before renaming, so that a name that survives a power failure has its contents.
     private void PrepareFile(ManifestFile file)
     {
-        var path = Path.Combine(_staging, file.Path);
+        var path = Path.Combine(staging, file.Path);
         if (file.Bytes == 0 && !File.Exists(path))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
@@ -145,7 +135,7 @@ internal sealed class RestoredFileMover
 
     private RestoreMoveResult? Move(ManifestFile file)
     {
-        var (from, to) = (Path.Combine(_staging, file.Path), ResolveDestination(file));
+        var (from, to) = (Path.Combine(staging, file.Path), ResolveDestination(file));
         var error = LinuxFiles.RenameNoReplace(from, to);
         switch (error)
         {
@@ -158,7 +148,7 @@ internal sealed class RestoredFileMover
             case LinuxFiles.OtherVolume:
                 return new RestoreMoveResult(
                     RestoreMoveStatus.OtherVolume,
-                    $"'{_staging}' and '{_target}' are on different volumes; restore into another folder");
+                    $"'{staging}' and '{target}' are on different volumes; restore into another folder");
             default:
                 return new RestoreMoveResult(
                     RestoreMoveStatus.Failed, $"cannot create '{to}': {LinuxFiles.Describe(error)}");

@@ -31,7 +31,7 @@ internal sealed class TestRestoreService(
         if (fitting.Length == 0)
             throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
-                $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
+                $"{folder} has {ByteSize.Format(free)} free, and every model is larger; choose a " +
                 "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
     }
@@ -50,7 +50,8 @@ internal sealed class TestRestoreService(
         try
         {
             RemoveLeftovers();
-            return await RestoreAndRecordAsync(entry, GetTempFolder(into), report, cancellation);
+            var folder = into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
+            return await RestoreAndRecordAsync(entry, folder, report, cancellation);
         }
         finally
         {
@@ -85,9 +86,6 @@ internal sealed class TestRestoreService(
         if (Directory.Exists(OwnFolder)) Directory.Delete(OwnFolder, recursive: true);
     }
 
-    private string GetTempFolder(string into) =>
-        into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
-
     private async Task<RestoreCheckResult> RestoreAndRecordAsync(
         Entry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
@@ -115,8 +113,7 @@ internal sealed class TestRestoreService(
         }
     }
 
-    private RestoreCheckResult Record(
-        Entry entry, Core.Common.Values.Instant started, long bytes, bool ok, string outcome)
+    private RestoreCheckResult Record(Entry entry, Instant started, long bytes, bool ok, string outcome)
     {
         var record = new RestoreCheckResult(
             entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);

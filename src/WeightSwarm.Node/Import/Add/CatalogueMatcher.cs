@@ -44,8 +44,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         foreach (var entry in candidates.Named.Where(entry => entry.Completeness != CommitCompleteness.Commit)
             .Take(MaxCompared))
         {
-            if (await GetContentAsync(entry, cancellation) is not ({ } content, _)) continue;
-            var sizes = content.Manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
+            var sizes = manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
             if (scan.Files.Any(file => !sizes.ContainsKey(file.Path))
                 && scan.Files.All(file => sizes.GetValueOrDefault(file.Path, file.Bytes) == file.Bytes))
                 named = named.Remove(entry);
@@ -89,10 +89,9 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
                 e.Bytes >= scan.Bytes && e.Bytes <= maxBytes).ToList(), cancellation);
         foreach (var entry in entries.OrderByDescending(e => e.Model == name.ToString()).Take(MaxCompared))
         {
-            var (content, _) = await GetContentAsync(entry, cancellation);
-            if (content is null || !content.Manifest.Files.All(f => sizes.GetValueOrDefault(f.Path, -1) == f.Bytes))
-                continue;
-            var paths = content.Manifest.Files.Select(f => f.Path).ToHashSet();
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest
+                || !manifest.Files.All(f => sizes.GetValueOrDefault(f.Path, -1) == f.Bytes)) continue;
+            var paths = manifest.Files.Select(f => f.Path).ToHashSet();
             if (scan.Files.All(file => paths.Contains(file.Path))) return scan.WithFiles(paths);
         }
         return null;
@@ -103,12 +102,10 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
-    /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from a node that stores the model.</summary>
-    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetContentAsync(
-        Entry entry, CancellationToken cancellation)
+    private async Task<Manifest?> GetManifestAsync(Entry entry, CancellationToken cancellation)
     {
         var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
-        return await contents.GetAsync(entry, holders, cancellation);
+        return (await contents.GetAsync(entry, holders, cancellation)).Content?.Manifest;
     }
 
     /// <summary>
@@ -122,9 +119,8 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         (Entry Entry, IReadOnlyList<string> Differences)? nearest = null;
         foreach (var entry in entries)
         {
-            var (content, _) = await GetContentAsync(entry, cancellation);
-            if (content is null) continue;
-            var found = differences(content.Manifest);
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
+            var found = differences(manifest);
             if (nearest is null || found.Count < nearest.Value.Differences.Count) nearest = (entry, found);
         }
         return nearest is { } one

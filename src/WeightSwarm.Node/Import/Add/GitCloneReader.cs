@@ -71,8 +71,7 @@ internal static class GitCloneReader
                 .Select(line => ParseCommit(line.Split(' ')[0])).FirstOrDefault();
     }
 
-    private static string? ParseCommit(string text) =>
-        Core.Common.Names.ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
+    private static string? ParseCommit(string text) => ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
 
     /// <summary>Reads each file's size and modification time from the index; null for an unsupported format.</summary>
     private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? ReadIndex(string path) =>

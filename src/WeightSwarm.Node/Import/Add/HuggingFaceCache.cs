@@ -22,9 +22,6 @@ internal static class HuggingFaceCache
     /// <summary>Returns the path of a commit's file relative to its repository folder.</summary>
     public static string GetSnapshotPath(string commit, string path) => $"{Snapshots}/{commit}/{path}";
 
-    /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
-    public static string MainRef => "refs/main";
-
     /// <summary>Lists a cache's model repositories, given its <c>hub</c> folder or that folder's parent.</summary>
     public static ImmutableArray<string> ListRepositories(string folder)
     {
@@ -62,7 +59,7 @@ internal static class HuggingFaceCache
     /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
     public static ImmutableArray<string> ListSnapshots(string repository)
     {
-        var main = SmallFileReader.ReadLines(Path.Combine(repository, MainRef)).FirstOrDefault("");
+        var main = SmallFileReader.ReadLines(Path.Combine(repository, "refs/main")).FirstOrDefault("");
         return
         [
             .. ListFolders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
@@ -156,16 +153,7 @@ internal static class HuggingFaceCache
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }
 
-    private static string[] ListFolders(string path)
-    {
-        try
-        {
-            return Directory.Exists(path) ? Directory.GetDirectories(path) : [];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The folder scan hits the same error and reports it.
-            return [];
-        }
-    }
+    // An error can be ignored, because the folder scan hits the same one and reports it.
+    private static List<string> ListFolders(string path) =>
+        SmallFileReader.ListOrEmpty(() => Directory.Exists(path) ? Directory.GetDirectories(path) : []);
 }

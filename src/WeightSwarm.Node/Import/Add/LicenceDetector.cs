@@ -26,17 +26,8 @@ internal static class LicenceDetector
     public static string? FromGguf(string path, CancellationToken cancellation)
     {
         if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } stamp) return null;
-        try
-        {
-            using var bytes = FileRangeReader.Open((path, stamp.Bytes));
-            var parser = new GgufParser(Path.GetFileName(path), bytes.Length);
-            StreamingParserRunner.Run(bytes, parser, bytes.Length, cancellation);
-            return parser.Licence.Length == 0 ? null : LicenceNameParser.Parse(parser.Licence).Licence;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        var header = ModelInspector.ReadGgufHeader(new ScannedFile(Path.GetFileName(path), path, stamp), cancellation);
+        return header is { Licence.Length: > 0 } ? LicenceNameParser.Parse(header.Licence).Licence : null;
     }
 
     private static string? FromLicenceFiles(List<string> paths) =>
@@ -46,15 +37,6 @@ internal static class LicenceDetector
     private static string ReadText(string path) =>
         Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path, LicenceTextDetector.MaxBytes));
 
-    private static List<string> ListFiles(string folder)
-    {
-        try
-        {
-            return [.. Directory.EnumerateFiles(folder).Where(p => CompanionFileFinder.IsLicence(Path.GetFileName(p)))];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    private static List<string> ListFiles(string folder) => SmallFileReader.ListOrEmpty(
+        () => Directory.EnumerateFiles(folder).Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))));
 }

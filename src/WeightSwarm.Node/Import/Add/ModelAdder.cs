@@ -133,7 +133,7 @@ internal sealed class ModelAdder(
         PendingModelAdd add, Entry entry, ModelInspectionResult inspection, HashedModel model,
         CancellationToken cancellation)
     {
-        var notes = BuildNotes(add.Plan, inspection, model, add.Request);
+        var notes = BuildNotes(add, inspection, model);
         entry = await _publisher.JoinAsync(add, entry, model, cancellation);
         notes.AddRange(IgnoredOptionNotes.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
@@ -145,7 +145,7 @@ internal sealed class ModelAdder(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult inspection,
         HashedModel model, CancellationToken cancellation)
     {
-        var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add.Plan, inspection, model, add.Request));
+        var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add, inspection, model));
         WeightFileValidator.ThrowIfBroken(inspection, request.Force);
         if (request is { Donation: null, Force: false }) DonatedFileGuard.CheckHashes(scan.Root, model);
         var (entry, entryNotes) = await _publisher.PublishAsync(add, key, licence, inspection, model, cancellation);
@@ -249,17 +249,20 @@ internal sealed class ModelAdder(
     {
         var hashed = await new ModelHasher().HashAsync(
             scan, torrent, progress, ingest: store.ImportHashes, cancellation: cancellation);
-        return hashed.Model ?? throw CreateHashError(hashed);
+        return hashed.Model ?? throw hashed.Outcome switch
+        {
+            ModelHashStatus.Changed => new(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
+            ModelHashStatus.Unreadable => new(CommandExitCode.Failure, "unreadable", hashed.Reason),
+            _ => new CommandException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
+        };
     }
 
-    private static List<string> BuildNotes(
-        AddModelPlan plan, ModelInspectionResult inspection, HashedModel model, AddModelRequest request)
+    private static List<string> BuildNotes(PendingModelAdd add, ModelInspectionResult inspection, HashedModel model)
     {
-        List<string> notes =
-            [.. ExcludedFileNotes.Format(plan.Scan.SkippedPaths), .. plan.Notes,
-                .. InspectionNoteFormatter.Format(inspection)];
+        List<string> notes = [.. ExcludedFileNotes.Format(add.Scan.SkippedPaths), .. add.Plan.Notes];
+        notes.AddRange(InspectionNoteFormatter.Format(inspection));
         // Downloads are always hashed as they arrive, so they need no note.
-        if (model.ReusedBytes > 0 && request.Donation is null)
+        if (model.ReusedBytes > 0 && add.Request.Donation is null)
             notes.Add(
                 $"{ByteSize.Format(model.ReusedBytes)} had already been hashed and did not need to be read again");
         return notes;
@@ -268,14 +271,6 @@ internal sealed class ModelAdder(
     private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
-        return await inbox.GetCharterAsync(cancellation)
-            ?? throw NetworkMembershipService.NoCharter();
+        return await inbox.GetCharterAsync(cancellation) ?? throw NetworkMembershipService.NoCharter();
     }
-
-    private static CommandException CreateHashError(ModelHashResult hashed) => hashed.Outcome switch
-    {
-        ModelHashStatus.Changed => new CommandException(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
-        ModelHashStatus.Unreadable => new CommandException(CommandExitCode.Failure, "unreadable", hashed.Reason),
-        _ => new CommandException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
-    };
 }

@@ -6,23 +6,14 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Finds and reads a model's card (README.md).</summary>
 internal static class ModelCardReader
 {
-    private const string Name = "README.md";
-
     /// <summary>Returns the path of a folder's README.md, in any letter case; null if it has none.</summary>
-    public static string? Find(string folder)
-    {
-        try
-        {
-            return Directory.EnumerateFiles(folder).FirstOrDefault(
-                path => Path.GetFileName(path).Equals(Name, StringComparison.OrdinalIgnoreCase));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public static string? Find(string folder) =>
+        SmallFileReader.ListOrEmpty(() => Directory.EnumerateFiles(folder).Where(IsCard).Take(1)).FirstOrDefault();
 
     /// <summary>Reads the YAML front matter of a folder's model card (README.md); null if either is missing.</summary>
     public static ModelCard? Read(string folder) =>
         Find(folder) is { } path ? ModelCard.Read(SmallFileReader.ReadBytes(path, ModelCard.MaxBytes)) : null;
+
+    private static bool IsCard(string path) =>
+        Path.GetFileName(path).Equals("README.md", StringComparison.OrdinalIgnoreCase);
 }

@@ -15,7 +15,9 @@ internal static class RelatedModelsScanner
         var reader = new RelatedModelsReader(name, files.Keys);
         foreach (var path in reader.ConfigPaths)
             reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
-        if (reader.GgufPath is { } header) ReadHeader(reader, files[header]);
+        // If the header is unreadable, hashing, which comes next, reports the error.
+        if (reader.GgufPath is { } gguf && ModelInspector.ReadGgufHeader(files[gguf], default) is { } header)
+            reader.Read(header);
         return reader.Build(ModelCardReader.Read(scan.Root));
     }
 
@@ -28,21 +30,6 @@ internal static class RelatedModelsScanner
             if (!reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
                 yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and any " +
                     "other models that it needs cannot be read from that file";
-    }
-
-    private static void ReadHeader(RelatedModelsReader reader, ScannedFile file)
-    {
-        try
-        {
-            using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
-            var header = new GgufParser(file.Path, file.Bytes);
-            StreamingParserRunner.Run(bytes, header, file.Bytes, CancellationToken.None);
-            reader.Read(header);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Hashing, which comes next, reports the error.
-        }
     }
 
     public static ModelInspectionResult AddTo(ModelInspectionResult inspection, FolderScanResult scan, string name) =>

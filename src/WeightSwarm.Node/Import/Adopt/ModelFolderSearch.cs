@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -14,9 +15,11 @@ internal static class ModelFolderSearch
     // Any of these names marks a folder and its subfolders as a single model.
     private static readonly string[] _modelMarkers = ["model_index.json", "config.json", "README.md", ".git"];
 
+    private static readonly string[] _weightExtensions =
+        [".safetensors", ".gguf", ".onnx", ".ckpt", ".pth", ".nemo", ".llamafile"];
+
     /// <summary>Lists the models in path order. Skips folder links, hidden folders and anything unreadable.</summary>
-    public static IEnumerable<DiscoveredModel> FindModels(
-        ToolCacheFolder store, CancellationToken cancellation) =>
+    public static IEnumerable<DiscoveredModel> FindModels(ToolCacheFolder store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
             ? SearchFolder(store, store.Path, 0, cancellation)
             : [ModelFolderReader.Read(store, store.Path, cancellation)];
@@ -25,10 +28,12 @@ internal static class ModelFolderSearch
         ToolCacheFolder store, string folder, int depth, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (ListOrEmpty(() => ReadProgramStore(store, folder, cancellation)) is { Count: > 0 } stored) return stored;
-        var files = ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
-        var folders = ListOrEmpty(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
-        var weights = files.Where(WeightFileNames.IsWeightFile).ToList();
+        var stored = SmallFileReader.ListOrEmpty(() => ReadProgramStore(store, folder, cancellation));
+        if (stored.Count > 0) return stored;
+        var files = SmallFileReader.ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
+        var folders = SmallFileReader.ListOrEmpty(
+            () => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
+        var weights = files.Where(IsWeightFile).ToList();
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
         var isRoot = names.Contains("model_index.json") || ModelScopeHubCache.FindName(folder) is not null;
         var isSingleModel = isRoot || weights.Count > 0 && (
@@ -56,16 +61,11 @@ internal static class ModelFolderSearch
             .Select(snapshot => ModelFolderReader.Read(store, snapshot, cancellation));
     }
 
-    /// <summary>Treats an unreadable folder as empty, so that the search continues.</summary>
-    private static List<T> ListOrEmpty<T>(Func<IEnumerable<T>> list)
+    /// <summary>Whether a file name almost certainly denotes weights.</summary>
+    private static bool IsWeightFile(string path)
     {
-        try
-        {
-            return [.. list()];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
+        var extension = Path.GetExtension(path).ToLowerInvariant();
+        return _weightExtensions.Contains(extension)
+            || extension == ".bin" && Path.GetFileName(path).Contains("model", StringComparison.Ordinal);
     }
 }

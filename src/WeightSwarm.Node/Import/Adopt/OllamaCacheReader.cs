@@ -108,8 +108,7 @@ internal static class OllamaCacheReader
             var root = json.RootElement;
             List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(ParseLayer)];
             if (root.TryGetProperty("config", out var config)) layers.Add(ParseLayer(config) with { Kind = "config" });
-            return layers.TrueForAll(layer => Core.Common.Values.Hash256.TryParseHex(layer.Sha256, out _))
-                ? layers : null;
+            return layers.TrueForAll(layer => Hash256.TryParseHex(layer.Sha256, out _)) ? layers : null;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
             or FormatException)

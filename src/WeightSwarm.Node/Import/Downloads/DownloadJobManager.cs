@@ -15,6 +15,9 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
+/// <summary>A warning for the owner about a download job. The text is a sentence without a full stop.</summary>
+internal sealed record DownloadJobWarning(int Number, string Model, string Text);
+
 /// <summary>
 /// Runs the jobs that download models from Hugging Face or by BitTorrent and add them to the network. A job belongs to
 /// the daemon: it outlives the command that started it and resumes after a restart.
@@ -85,9 +88,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             { Stored: var done })
             plan = plan with
             {
-                Preserved = await _inbox.QueryNetworkAsync(
-                    core => FindKnown(core, done.Model, done.Revision) is (var known, true) ? known : null,
-                    cancellation),
+                Preserved = await _inbox.QueryNetworkAsync(core => FindPreserved(core, done), cancellation),
             };
         if (plan.Preserved is not null) return plan;
         // Otherwise the licence comes from the model card, once it has been downloaded.
@@ -237,11 +238,12 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         0, plan.Name.ToString(), request.Revision, plan.Magnet, plan.Licence, request.Copies, request.Force, Guid.Empty,
         plan.Bytes, 0);
 
-    private static (Entry? Entry, bool IsPreserved) FindKnown(Core.Swarm.SwarmCore core, string model, string revision)
+    private static Entry? FindPreserved(Core.Swarm.SwarmCore core, StoredDownloadJob done)
     {
         var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
-            entry => entry.Active && entry.Model == model && entry.Revision == revision);
-        return (known, known is not null && ModelSourceFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty);
+            entry => entry.Active && entry.Model == done.Model && entry.Revision == done.Revision);
+        return known is not null && ModelSourceFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty
+            ? known : null;
     }
 
     private static DownloadJobWarning? GetWarning(DownloadJob job) =>

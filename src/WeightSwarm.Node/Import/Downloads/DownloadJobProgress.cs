@@ -14,11 +14,6 @@ internal sealed class DownloadJobProgress
         }
     }
 
-    public void StartPhase(string phase, long totalBytes)
-    {
-        lock (_lock) _current = new DownloadProgressSnapshot(phase, "", 0, totalBytes);
-    }
-
     /// <summary>
     /// Adds to the job's completed bytes; the amount is negative if work has to be repeated. If the bytes were just
     /// downloaded (<paramref name="isFetched"/>), the job is no longer shown as waiting.

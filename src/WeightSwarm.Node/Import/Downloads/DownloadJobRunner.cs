@@ -95,21 +95,21 @@ internal sealed class DownloadJobRunner(
     /// <summary>Throws if the owner has ended or is ending the donation of the job's folder.</summary>
     private void CheckDonation(DownloadJob job)
     {
-        if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
-        throw new CommandException(
-            CommandExitCode.Refused, DonationReturnedCode,
-            $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
-            "to download it elsewhere");
+        if (ledger.GetStatus(job.Stored.Donation) is null or { State: DonatedFolderState.Returning })
+            throw CreateNotDonatedError(job, CommandExitCode.Refused, DonationReturnedCode);
     }
+
+    private static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, string code) => new(
+        exit, code,
+        $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
+        "to download it elsewhere");
 
     private async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
         {
-            var status = ledger.GetStatus(job.Stored.Donation) ?? throw new CommandException(
-                CommandExitCode.Failure, "donation-gone",
-                $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
-                "to download it elsewhere");
+            var status = ledger.GetStatus(job.Stored.Donation)
+                ?? throw CreateNotDonatedError(job, CommandExitCode.Failure, "donation-gone");
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);
@@ -139,14 +139,7 @@ internal sealed class DownloadJobRunner(
         {
             try
             {
-                return await adder.AddAsync(
-                    request, progress,
-                    next =>
-                    {
-                        phase = next;
-                        job.Progress.Set(next, 0, 0);
-                    },
-                    cancellation);
+                return await adder.AddAsync(request, progress, StartPhase, cancellation);
             }
             catch (CommandException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
             {
@@ -159,6 +152,12 @@ internal sealed class DownloadJobRunner(
                 job.Progress.SetWaiting(e.Message);
                 await DelayAsync(cancellation);
             }
+        }
+
+        void StartPhase(string next)
+        {
+            phase = next;
+            job.Progress.Set(next, 0, 0);
         }
     }
 

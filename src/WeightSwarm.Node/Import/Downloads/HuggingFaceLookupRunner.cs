@@ -138,24 +138,19 @@ internal sealed class HuggingFaceLookupRunner(
     private async Task RunLookupAsync(
         DownloadJob job, HuggingFaceAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
     {
-        job.Progress.StartPhase("resolving", 0);
+        job.Progress.Set("resolving", 0, 0);
         if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
-        var found = await LookUpOnceInNetworkAsync();
+        // After a start, it takes a while to receive the network rules from another node.
+        while (job.Access.IsRestored && !await inbox.QueryAsync(core => core?.Charter is not null, cancellation))
+        {
+            job.Progress.SetWaiting("this node has not received its network's rules yet");
+            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
+        }
+        var found = await LookUpAsync(request, WaitAsync, cancellation);
         job.Found = job.IsPreview ? found : await StartDownloadAsync(found, request, job, cancellation);
         if (job.Found.Download is null)
             jobs.SaveResult(
                 job, stored => stored with { Model = $"{found.Plan.Name}", Revision = found.Plan.Revision });
-
-        async Task<HuggingFaceLookupResult> LookUpOnceInNetworkAsync()
-        {
-            // After a start, it takes a while to receive the network rules from another node.
-            while (job.Access.IsRestored && !await inbox.QueryAsync(core => core?.Charter is not null, cancellation))
-            {
-                job.Progress.SetWaiting("this node has not received its network's rules yet");
-                await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
-            }
-            return await LookUpAsync(request, WaitAsync, cancellation);
-        }
 
         async Task WaitAsync(TimeSpan wait, CancellationToken ended)
         {

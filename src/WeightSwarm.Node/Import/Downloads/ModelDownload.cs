@@ -36,7 +36,7 @@ internal sealed class ModelDownload(
     /// </summary>
     public long Prepare(ILookup<string, string> held)
     {
-        progress.StartPhase("downloading", model.Bytes);
+        progress.Set("downloading", 0, model.Bytes);
         for (var file = 0; file < model.Files.Length; file++)
         {
             if (held[model.Files[file].Sha256].FirstOrDefault() is { } same)

@@ -48,27 +48,27 @@ internal sealed record ModelDownloadFolder(string Path)
             // The range log refers to files by their position.
             model = model with { Files = [.. started.Select(file => wanted[(file.Path, file.Bytes)].First())] };
         else Delete();
-        Directory.CreateDirectory(Files);
-        var list = JsonSerializer.SerializeToUtf8Bytes(model, DownloadJobJsonContext.Default.HuggingFaceModel);
-        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
+        Write(model, DownloadJobJsonContext.Default.HuggingFaceModel);
     }
 
     /// <summary>
     /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
     /// the files.
     /// </summary>
-    public void PrepareTorrent(StoredTorrentSource torrent)
-    {
-        Directory.CreateDirectory(Files);
-        var list = JsonSerializer.SerializeToUtf8Bytes(torrent, DownloadJobJsonContext.Default.StoredTorrentSource);
-        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
-    }
+    public void PrepareTorrent(StoredTorrentSource torrent) =>
+        Write(torrent, DownloadJobJsonContext.Default.StoredTorrentSource);
 
     /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
     public HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);
 
     /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>
     public StoredTorrentSource? ReadTorrent() => Read(DownloadJobJsonContext.Default.StoredTorrentSource);
+
+    private void Write<T>(T list, JsonTypeInfo<T> typeInfo)
+    {
+        Directory.CreateDirectory(Files);
+        AtomicFile.Write(ListPath, JsonSerializer.SerializeToUtf8Bytes(list, typeInfo), Mode0640, replace: true);
+    }
 
     private T? Read<T>(JsonTypeInfo<T> typeInfo) where T : class
     {

@@ -44,46 +44,37 @@ internal sealed class TorrentDownloader(
         var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
         var missingBytes = Math.Max(0, job.Stored.Bytes - folder.GetAllocatedBytes());
         var reservation = await attempt.ReserveAsync(missingBytes);
-        await RunAsync(
-            torrent, folder.Files, job.Progress,
-            () =>
-            {
-                attempt.CheckCanContinue();
-                reservation.ReportWritten(missingBytes - (job.Stored.Bytes - job.Progress.Current.Done));
-            },
-            cancellation);
-        // A torrent is one file, or one folder.
-        return attempt.CreateAddRequest(Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files);
-    }
-
-    /// <summary>
-    /// Downloads the torrent's top folder or single file into <paramref name="folder"/> until every piece is durably on
-    /// disk. Reuses existing data, and keeps it if cancelled. <paramref name="checkCanContinue"/> throws if the
-    /// download must stop.
-    /// </summary>
-    private async Task RunAsync(
-        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
-        CancellationToken cancellation)
-    {
         try
         {
-            await FetchAsync(torrent, folder, progress, checkCanContinue, cancellation);
+            await FetchAsync(torrent, folder.Files, job.Progress, OnPoll, cancellation);
         }
         catch (TorrentEngineException e)
         {
-            throw new IOException($"the torrent cannot be downloaded to '{folder}': {e.Message}", e);
+            throw new IOException($"the torrent cannot be downloaded to '{folder.Files}': {e.Message}", e);
         }
-        await Task.Run(
-            () =>
-            {
-                foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
-                    FileFlusher.FlushFile(file);
-            },
-            cancellation);
+        await Task.Run(FlushFiles, cancellation);
+        // A torrent is one file, or one folder.
+        return attempt.CreateAddRequest(Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files);
+
+        void OnPoll()
+        {
+            attempt.CheckCanContinue();
+            reservation.ReportWritten(missingBytes - (job.Stored.Bytes - job.Progress.Current.Done));
+        }
+
+        void FlushFiles()
+        {
+            foreach (var file in Directory.EnumerateFiles(folder.Files, "*", SearchOption.AllDirectories))
+                FileFlusher.FlushFile(file);
+        }
     }
 
+    /// <summary>
+    /// Downloads the torrent's top folder or single file into <paramref name="folder"/>. Reuses existing data, and
+    /// keeps it if cancelled. <paramref name="onPoll"/> throws if the download must stop.
+    /// </summary>
     private async Task FetchAsync(
-        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
+        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action onPoll,
         CancellationToken cancellation)
     {
         await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);
@@ -94,7 +85,7 @@ internal sealed class TorrentDownloader(
             cancellation);
         await foreach (var status in poller.PollAsync(key, _pollInterval, cancellation))
         {
-            checkCanContinue();
+            onPoll();
             progress.Set(
                 status.State == TorrentState.Checking ? "checking" : "downloading", status.TotalWantedDoneBytes,
                 status.TotalWantedBytes);

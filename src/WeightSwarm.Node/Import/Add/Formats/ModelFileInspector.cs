@@ -85,8 +85,7 @@ internal sealed class ModelFileInspector(
         Run(parser);
         return CreateErrorResult(parser.Error) with
         {
-            RequiredFiles =
-            [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })]
+            RequiredFiles = [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })],
         };
     }
 
@@ -142,10 +141,9 @@ internal sealed class ModelFileInspector(
     {
         var finding = new ZipArchiveInspector(path, bytes, cancellation).Inspect();
         // Some programs write non-standard archives, for example with trailing bytes.
-        return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
-            : CreateResult(
-                UnknownContentWarning.Create(path, "is an archive that cannot be read")) with
-            { Note = fault.Message };
+        if (finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path)) return finding;
+        var warning = UnknownContentWarning.Create(path, "is an archive that cannot be read");
+        return CreateResult(warning) with { Note = fault.Message };
     }
 
     private FileInspectionResult InspectNumpy(ReadOnlySpan<byte> head)

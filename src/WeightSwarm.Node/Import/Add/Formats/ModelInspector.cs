@@ -28,6 +28,22 @@ internal static class ModelInspector
             [.. scan.Files.Select(file => findings[file.Path])], ListSiblingNames(scan));
     }
 
+    /// <summary>Parses a GGUF file's header; null if the file cannot be read.</summary>
+    public static GgufParser? ReadGgufHeader(ScannedFile file, CancellationToken cancellation)
+    {
+        try
+        {
+            using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
+            var header = new GgufParser(file.Path, file.Bytes);
+            StreamingParserRunner.Run(bytes, header, file.Bytes, cancellation);
+            return header;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// Lists nearby files that are not part of the model but may indicate an unfinished download. Also looks beside the
     /// scanned file or folder, where tools such as aria2 keep their control files.

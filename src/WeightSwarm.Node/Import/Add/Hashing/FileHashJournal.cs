@@ -8,25 +8,17 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 /// reused only if the file's metadata is unchanged. Entries for small files are batched, because every write waits for
 /// the disk.
 /// </summary>
-internal sealed class FileHashJournal
+internal sealed class FileHashJournal(ImportHashCache store, ImportHashCacheKey key)
 {
     private const long MaxPendingBytes = 256L << 20;
     private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly ImportHashCache _store;
-    private readonly ImportHashCacheKey _key;
-    private readonly Dictionary<string, CachedFileHashes> _saved;
+    private readonly Dictionary<string, CachedFileHashes> _saved =
+        store.Load(key).ToDictionary(file => file.Path, StringComparer.Ordinal);
     private readonly List<CachedFileHashes> _pending = [];
     private long _pendingBytes;
     private long _lastWrite = Environment.TickCount64;
-
-    /// <summary>Loads the entries that an earlier run saved under the key.</summary>
-    public FileHashJournal(ImportHashCache store, ImportHashCacheKey key)
-    {
-        (_store, _key) = (store, key);
-        _saved = store.Load(key).ToDictionary(file => file.Path, StringComparer.Ordinal);
-    }
 
     /// <summary>Returns a file's saved hashes, or null if there are none or the file has changed.</summary>
     public CachedFileHashes? Find(ScannedFile file)
@@ -52,7 +44,7 @@ internal sealed class FileHashJournal
     {
         lock (_lock)
         {
-            if (_pending.Count > 0) _store.Save(_key, _pending);
+            if (_pending.Count > 0) store.Save(key, _pending);
             _pending.Clear();
             (_pendingBytes, _lastWrite) = (0, Environment.TickCount64);
         }

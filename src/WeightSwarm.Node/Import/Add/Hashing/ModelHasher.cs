@@ -34,9 +34,14 @@ internal sealed class ModelHasher
         if (scan.Outcome != FolderScanOutcome.Complete) throw new ArgumentException(scan.Reason, nameof(scan));
         var length = pieceLength ?? PieceLength.Choose(scan.Bytes);
         var pieces = scan.Files.Sum(file => PieceLength.CountPieces(file.Bytes, length));
-        if (pieces > Metainfo.MaxPieces) return CreateTooManyPiecesResult(scan, pieces, length);
+        if (pieces > Metainfo.MaxPieces)
+            return Reject(
+                $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; " +
+                "split the model");
         if (EstimateMetainfoBytes(scan, length) is > Metainfo.MaxBytes and var bytes)
-            return CreateTooLargeResult(scan, bytes);
+            return Reject(
+                $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the " +
+                $"limit is {Metainfo.MaxBytes}; pack some of the files into an archive");
         var journal = ingest is null
             ? null
             : new FileHashJournal(ingest, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
@@ -69,7 +74,7 @@ internal sealed class ModelHasher
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) return new ModelHashResult(ModelHashStatus.Unsuitable, built.Reason, null);
+        if (built.Metainfo is null) return Reject(built.Reason);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
         return new ModelHashResult(ModelHashStatus.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
         {
@@ -90,14 +95,5 @@ internal sealed class ModelHasher
             + (pieces > 1 ? 45 + pieces * Hash256.Size : 0);
     });
 
-    private static ModelHashResult CreateTooLargeResult(FolderScanResult scan, long bytes) => new(
-        ModelHashStatus.Unsuitable,
-        $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the limit is " +
-        $"{Metainfo.MaxBytes}; pack some of the files into an archive",
-        null);
-
-    private static ModelHashResult CreateTooManyPiecesResult(FolderScanResult scan, long pieces, long length) => new(
-        ModelHashStatus.Unsuitable,
-        $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; split the model",
-        null);
+    private static ModelHashResult Reject(string reason) => new(ModelHashStatus.Unsuitable, reason, null);
 }

@@ -9,18 +9,14 @@ namespace WeightSwarm.Node.Import.Add.Scanning;
 /// Opens every file, so that a permission error shows up before hours of hashing, and searches small files for access
 /// tokens. Errors in files that the filter skips are ignored.
 /// </summary>
-internal sealed class ModelFolderScanner
+internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
 {
-    private readonly string _root;
-    private readonly ModelFileFilter _filter;
     private readonly List<ScannedFile> _files = [];
     private readonly List<ScannedFile> _spare = [];
     private readonly List<SkippedPath> _leftOut = [];
     // Real paths of the trees being listed: the root and the targets of links.
     private readonly List<string> _treeRoots = [];
     private (FolderScanOutcome Outcome, string Reason)? _fault;
-
-    private ModelFolderScanner(string root, ModelFileFilter filter) => (_root, _filter) = (root, filter);
 
     /// <summary>
     /// A folder waiting to be listed. Its path is relative, and empty for the root. If the folder is excluded, only
@@ -36,12 +32,12 @@ internal sealed class ModelFolderScanner
         string path, ModelFileFilter? filter = null, CancellationToken cancellation = default)
     {
         filter ??= ModelFileFilter.Default;
-        var full = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+        var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         if (LinuxFiles.Stat(full, followLinks: true, out var error) is not { } stamp)
             return CreateFailure(full, DescribeStatError(error, full));
         if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, filter).ScanFolder(cancellation);
-        var name = System.IO.Path.GetFileName(full);
-        var scan = new ModelFolderScanner(System.IO.Path.GetDirectoryName(full) ?? "/", filter);
+        var name = Path.GetFileName(full);
+        var scan = new ModelFolderScanner(Path.GetDirectoryName(full) ?? "/", filter);
         scan.VisitEntry(full, name);
         return scan.BuildResult(cancellation);
     }
@@ -55,7 +51,7 @@ internal sealed class ModelFolderScanner
             foreach (var name in ListNames(folder))
             {
                 var path = folder.Path.Length == 0 ? name : $"{folder.Path}/{name}";
-                var full = System.IO.Path.Combine(_root, path);
+                var full = Path.Combine(root, path);
                 if ((folder.IsLeftOut ? VisitLeftOut(full, path) : VisitEntry(full, path)) is { } subfolder)
                     waiting.Push(subfolder);
                 if (_fault is not null) break;
@@ -66,13 +62,13 @@ internal sealed class ModelFolderScanner
 
     private string[] ListNames(PendingFolder folder)
     {
-        var full = System.IO.Path.Combine(_root, folder.Path);
+        var full = Path.Combine(root, folder.Path);
         try
         {
             // Sorted, so that the same one of two links to a folder wins on every machine.
             return
             [
-                .. Directory.EnumerateFileSystemEntries(full).Select(entry => System.IO.Path.GetFileName(entry))
+                .. Directory.EnumerateFileSystemEntries(full).Select(entry => Path.GetFileName(entry))
                     .Order(StringComparer.Ordinal),
             ];
         }
@@ -87,7 +83,7 @@ internal sealed class ModelFolderScanner
     /// <summary>Processes a directory entry; returns it if it is a folder to list.</summary>
     private PendingFolder? VisitEntry(string full, string path)
     {
-        if (_filter.GetSkipReason(path) is { } kind)
+        if (filter.GetSkipReason(path) is { } kind)
         {
             _leftOut.Add(new SkippedPath(path, kind));
             return kind == FileSkipReason.Excluded ? null : VisitLeftOut(full, path);
@@ -109,7 +105,7 @@ internal sealed class ModelFolderScanner
     /// <summary>Follows a link to a folder, unless its target is already being listed.</summary>
     private PendingFolder? VisitFolderLink(string full, string path)
     {
-        if (_treeRoots.Count == 0) _treeRoots.Add(ModelLocation.Resolve(_root));
+        if (_treeRoots.Count == 0) _treeRoots.Add(ModelLocation.Resolve(root));
         var target = ModelLocation.Resolve(full);
         if (_treeRoots.Exists(
             treeRoot => IsWithin(treeRoot, target) && (treeRoot != target || treeRoot == _treeRoots[0])))
@@ -133,12 +129,12 @@ internal sealed class ModelFolderScanner
     private PendingFolder? VisitLeftOut(string full, string path)
     {
         // A clone's .git folder is as large as the model and was never part of one.
-        if (path == ".git" && !_filter.HasInclusions) return null;
-        if (ModelPath.Validate(path) is not null || _filter.IsExcluded(path)) return null;
+        if (path == ".git" && !filter.HasInclusions) return null;
+        if (ModelPath.Validate(path) is not null || filter.IsExcluded(path)) return null;
         if (LinuxFiles.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
         if (linkStamp.Kind == FileKind.Folder) return new PendingFolder(path, true);
         if (FileChangeStamp.Read(full) is not { Kind: FileKind.File } stamp) return null;
-        if (_filter.IsIncluded(path)) return AddFile(full, path, stamp);
+        if (filter.IsIncluded(path)) return AddFile(full, path, stamp);
         if (_spare.Count < Metainfo.MaxFiles) _spare.Add(new ScannedFile(path, full, stamp));
         return null;
     }
@@ -147,7 +143,7 @@ internal sealed class ModelFolderScanner
     {
         if (_files.Count == Metainfo.MaxFiles)
             return FailAsUnsuitable(
-                $"'{_root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
+                $"'{root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
         _files.Add(new ScannedFile(path, full, stamp));
         return null;
     }
@@ -163,9 +159,9 @@ internal sealed class ModelFolderScanner
             try
             {
                 var secret = FindSecret(file);
-                if (secret is not null && _filter.IsPublished && SecretScanner.IsEssential(file.Path))
+                if (secret is not null && filter.IsPublished && SecretScanner.IsEssential(file.Path))
                     (file, secret) = (file with { PublishedSecret = secret }, null);
-                var isIncluded = _filter.IsIncluded(file.Path);
+                var isIncluded = filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {
                     var isForeign = isIncluded && (secret is not null || ModelFileFilter.IsSkippedByDefault(file.Path));
@@ -186,13 +182,9 @@ internal sealed class ModelFolderScanner
     /// <summary>Opens the file and, if it is small, searches it for a secret.</summary>
     private static string? FindSecret(ScannedFile file)
     {
-        using var handle = FileHasher.Open(file.FullPath);
+        using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
         if (file.Bytes is 0 or > SecretScanner.MaxSearchedBytes) return null;
-        var content = new byte[file.Bytes];
-        var filled = 0;
-        while (filled < content.Length && RandomAccess.Read(handle, content.AsSpan(filled), filled) is var read and > 0)
-            filled += read;
-        return SecretScanner.Find(content.AsSpan(0, filled));
+        return SecretScanner.Find(bytes.Read(0, (int)file.Bytes));
     }
 
     private FolderScanResult BuildResult(CancellationToken cancellation)
@@ -203,21 +195,18 @@ internal sealed class ModelFolderScanner
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         if (_fault is null && _files.Count == 0) _fault = (FolderScanOutcome.Empty, DescribeEmpty());
         if (_fault is null && _files.All(file => file.Bytes == 0))
-            _fault = (FolderScanOutcome.Empty, $"every file in '{_root}' is empty");
+            _fault = (FolderScanOutcome.Empty, $"every file in '{root}' is empty");
         var paths = new PathCollisionDetector();
         foreach (var file in _files)
             if (_fault is null && paths.Add(file.Path) is { } collision)
-                FailAsUnsuitable($"'{_root}' has conflicting paths: {collision}; rename one of them");
-        return _fault is { } fault
-            ? CreateFailure(_root, fault)
-            : new FolderScanResult(
-                FolderScanOutcome.Complete, "", _root, [.. _files], [.. _leftOut])
-            { Spare = [.. _spare] };
+                FailAsUnsuitable($"'{root}' has conflicting paths: {collision}; rename one of them");
+        if (_fault is { } fault) return CreateFailure(root, fault);
+        return new(FolderScanOutcome.Complete, "", root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
     }
 
     private string DescribeEmpty() => _leftOut.Count == 0
-        ? $"there are no files in '{_root}'"
-        : $"there are no model files in '{_root}': {string.Join("; ", ExcludedFileNotes.Format(_leftOut))}";
+        ? $"there are no files in '{root}'"
+        : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileNotes.Format(_leftOut))}";
 
     private PendingFolder? FailAsUnsuitable(string reason) => Fail((FolderScanOutcome.Unsuitable, reason));
 

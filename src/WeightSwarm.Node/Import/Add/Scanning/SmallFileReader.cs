@@ -25,4 +25,17 @@ internal static class SmallFileReader
     /// <summary>Reads a file's lines, trimmed. An unreadable file is treated as empty.</summary>
     public static string[] ReadLines(string path, int max = MaxBytes) =>
         Encoding.UTF8.GetString(ReadBytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
+
+    /// <summary>Runs a query over a folder's entries. A missing or unreadable folder is treated as empty.</summary>
+    public static List<T> ListOrEmpty<T>(Func<IEnumerable<T>> query)
+    {
+        try
+        {
+            return [.. query()];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
 }
