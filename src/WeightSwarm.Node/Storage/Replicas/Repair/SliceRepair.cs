@@ -210,7 +210,7 @@ internal sealed partial class SliceRepair(
     }
 
     [LoggerMessage(2070, LogLevel.Warning,
-        "{Model}: slice {Slice} has {Pieces} bad torrent pieces ({Bytes} bytes in total): {What}")]
+        "{Model}: slice {Slice} has {Pieces} bad pieces ({Bytes} bytes in total): {What}")]
     private partial void LogDamaged(string model, int slice, int pieces, long bytes, string what);
 
     [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be repaired now: {Problem}")]
