@@ -24,8 +24,12 @@ internal sealed partial class DhtPeerDiscovery(
         _lookupTimeout = TimeSpan.FromSeconds(8), _pollInterval = TimeSpan.FromSeconds(1),
         _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
 
+    // Private addresses are rejected, so that strangers cannot make this node dial its owner's LAN. They are allowed if
+    // the owner configured the DHT bootstrap nodes.
+    private readonly OutboundAddressPolicy _rule =
+        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
+
     private readonly HashSet<IPEndPoint> _found = [];
-    private readonly OutboundAddressPolicy _rule = CreateAddressRule(options);
     private DhtLookupSchedule _schedule = new();
     private NetworkId? _network;
     private BoundNetworkInterface? _bound;
@@ -35,11 +39,7 @@ internal sealed partial class DhtPeerDiscovery(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        if (options.IsLoopbackOnly)
-        {
-            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-            return;
-        }
+        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
         try
         {
             await DiscoverAsync(stopping);
@@ -111,13 +111,6 @@ internal sealed partial class DhtPeerDiscovery(
         (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
 
     private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
-
-    /// <summary>
-    /// Creates the filter for addresses found in the DHT. It rejects private addresses, so that strangers cannot make
-    /// this node dial its owner's LAN. They are allowed if the owner configured the DHT bootstrap nodes.
-    /// </summary>
-    private static OutboundAddressPolicy CreateAddressRule(DaemonOptions options) =>
-        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]
     private partial void LogRound(long nodes, int found);

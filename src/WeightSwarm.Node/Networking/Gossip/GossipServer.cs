@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
@@ -13,6 +14,16 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>Handles the connections to the gossip port that ask for the tunnel protocol instead of HTTP/2.</summary>
+internal interface ITunnelListener
+{
+    /// <summary>The tunnel protocol's ALPN id.</summary>
+    static SslApplicationProtocol Protocol { get; } = new("weightswarm-tunnel/1");
+
+    /// <summary>Runs a connection whose TLS handshake is complete, until it ends.</summary>
+    Task RunAsync(ConnectionContext connection, SslStream tls);
+}
 
 /// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
 internal sealed class GossipServer(
@@ -76,7 +87,7 @@ internal sealed class GossipServer(
     {
         public override async Task Session(
             IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream,
-                ServerCallContext context)
+            ServerCallContext context)
         {
             var connection = context.GetHttpContext().Connection;
             if (PeerCertificateIdentity.GetNodeId(connection.ClientCertificate) is not { } peer)
@@ -84,8 +95,7 @@ internal sealed class GossipServer(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
             var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
             await context.WriteResponseHeadersAsync(new Metadata { { OutboundGossipCall.ProofHeader, "1" } });
-            if (!gate.IsBanned(peer))
-                await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
+            if (!gate.IsBanned(peer)) await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
             if (gate.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
         }
 

@@ -5,6 +5,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
+/// <summary>Limits of the gossip protocol, in bytes.</summary>
+internal static class GossipLimits
+{
+    /// <summary>Maximum frame size, including any content chunk.</summary>
+    public const int FrameBytes = 256 * 1024;
+}
+
 /// <summary>Callbacks for the frames and protocol violations received on a gossip stream.</summary>
 /// <param name="Frame">Called for each received frame. Invoke the action once the frame has been handled.</param>
 /// <param name="Violation">Called when the peer violates the transport protocol.</param>
@@ -15,8 +22,7 @@ internal sealed record GossipStreamCallbacks(Action<Frame, Action> Frame, Action
 /// that stops reading is dropped; it synchronises the records it missed when it reconnects.
 /// </summary>
 internal sealed class GossipStream(
-    SessionId id, NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
-        IAsyncStreamWriter<Frame> writer)
+    SessionId id, NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
     : IDisposable
 {
     public const int MaxQueuedBytes = 8 << 20;
@@ -148,4 +154,30 @@ internal sealed class GossipStream(
             // The stream ended while its last frames were still queued for the core.
         }
     }
+}
+
+/// <summary>
+/// Limits how many bytes from one peer may be queued for processing. Above the limit the stream is not read and TCP
+/// applies backpressure, so a flood fills the sender's memory, not this node's. Safe for one thread that adds frames
+/// and one that removes them.
+/// </summary>
+internal sealed class ReceiveWindow(int bytes) : IDisposable
+{
+    private readonly SemaphoreSlim _left = new(0, 1);
+    private int _waiting;
+
+    /// <summary>Waits until the window has space, then adds a frame.</summary>
+    public async ValueTask EnterAsync(int frameBytes, CancellationToken cancellation)
+    {
+        while (Volatile.Read(ref _waiting) >= bytes) await _left.WaitAsync(cancellation);
+        Interlocked.Add(ref _waiting, frameBytes);
+    }
+
+    public void Leave(int frameBytes)
+    {
+        Interlocked.Add(ref _waiting, -frameBytes);
+        if (_left.CurrentCount == 0) _left.Release();
+    }
+
+    public void Dispose() => _left.Dispose();
 }

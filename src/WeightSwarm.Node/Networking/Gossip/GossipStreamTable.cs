@@ -97,15 +97,15 @@ internal sealed partial class GossipStreamTable(
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
         inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
-    /// <summary>Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no established stream.</summary>
-    public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
+    /// <summary>Sends a frame to a peer; false if the peer has no established stream.</summary>
+    public bool SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>Builds a frame for a peer's stream and sends it. Returns 1, or 0 if not connected.</summary>
-    public int SendTo(NodeId peer, Func<GossipStream, Frame> frame)
+    /// <summary>Builds a frame for a peer's stream and sends it; false if the peer has no established stream.</summary>
+    public bool SendTo(NodeId peer, Func<GossipStream, Frame> frame)
     {
-        var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
-        foreach (var stream in streams) stream.Send(frame(stream));
-        return streams.Count;
+        if (Established.FirstOrDefault(s => s.Peer == peer) is not { } stream) return false;
+        stream.Send(frame(stream));
+        return true;
     }
 
     /// <summary>Peers with a stream whose handshake is complete.</summary>

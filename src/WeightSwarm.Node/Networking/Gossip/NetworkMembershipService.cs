@@ -65,8 +65,7 @@ internal sealed class NetworkMembershipService(
         }
         finally
         {
-            if (store.Membership.Get() is { } membership)
-                await StartCoreAsync(membership.Network, membership.InvitePeers);
+            await StartAsync(CancellationToken.None);
         }
     }
 
@@ -107,8 +106,7 @@ internal sealed class NetworkMembershipService(
         var core = new SwarmCore(
             new SwarmCoreDependencies(
                 network, key, new EcdsaVerifier(), store.Sequence,
-                    BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
-                RandomNumberGenerator.GetBytes(32)),
+                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32)),
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         return inbox.StartCoreAsync(core,

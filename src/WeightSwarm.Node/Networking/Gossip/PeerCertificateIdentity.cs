@@ -44,10 +44,3 @@ internal static class PeerCertificateIdentity
         }
     }
 }
-
-/// <summary>Limits of the gossip protocol, in bytes.</summary>
-internal static class GossipLimits
-{
-    /// <summary>Maximum frame size, including any content chunk.</summary>
-    public const int FrameBytes = 256 * 1024;
-}

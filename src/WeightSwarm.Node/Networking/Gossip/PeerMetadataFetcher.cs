@@ -85,6 +85,6 @@ internal sealed class PeerMetadataFetcher(
     {
         var response = parts.WaitAsync(hash, offset, _partTimeout, cancellation);
         var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
-        return sessions.SendTo(peer, new Frame { ContentGet = get }) > 0 ? await response : null;
+        return sessions.SendTo(peer, new Frame { ContentGet = get }) ? await response : null;
     }
 }

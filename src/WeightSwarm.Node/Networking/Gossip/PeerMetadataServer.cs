@@ -20,8 +20,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
 
     private const int CachedContents = 8;
 
-    private readonly ConcurrentDictionary<(Hash256 Hash, long Offset),
-        TaskCompletionSource<ContentPart>> _waiting = new();
+    private readonly ConcurrentDictionary<(Hash256 Hash, long Offset), TaskCompletionSource<ContentPart>> _waiting = [];
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
 
@@ -86,12 +85,9 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
     private byte[]? Read(Hash256 hash)
     {
         lock (_lock)
-        {
-            var known = _recent.FindIndex(c => c.Hash == hash);
-            if (known >= 0) return _recent[known].Bytes;
-        }
-        var bytes = store.Content.Read(hash).Bytes;
-        if (bytes is null) return null;
+            if (_recent.Find(c => c.Hash == hash).Bytes is { } cached)
+                return cached;
+        if (store.Content.Read(hash).Bytes is not { } bytes) return null;
         lock (_lock)
         {
             _recent.Add((hash, bytes));

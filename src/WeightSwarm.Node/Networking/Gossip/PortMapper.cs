@@ -21,11 +21,7 @@ internal sealed partial class PortMapper(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        if (options.IsLoopbackOnly)
-        {
-            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-            return;
-        }
+        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
         var requestedMs = long.MinValue / 2;
         IPAddress? address = null;
         (int? Gossip, int? Torrent) seen = (null, null), announced = seen;

@@ -18,15 +18,9 @@ internal sealed record ReachabilityState(long? DhtNodes, int Found, int? Externa
 internal sealed class ReachabilityTracker
 {
     private readonly Lock _lock = new();
-    private ReachabilityState _state = new(null, 0, null, null);
+    private volatile ReachabilityState _state = new(null, 0, null, null);
 
-    public ReachabilityState Current
-    {
-        get
-        {
-            lock (_lock) return _state;
-        }
-    }
+    public ReachabilityState Current => _state;
 
     internal void SetDht(long nodes, int found)
     {

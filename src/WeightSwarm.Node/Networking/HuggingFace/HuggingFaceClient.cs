@@ -12,23 +12,16 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// honouring Retry-After, and throws with the reason when it rejects a request. The access token is sent only to that
 /// server, never to a redirect target on another one. If the server rejects the token, the client continues without it.
 /// </summary>
-internal sealed class HuggingFaceClient : IDisposable
+internal sealed class HuggingFaceClient(
+    HuggingFaceModelReference target, string accessToken, RestrictedHttpClient http, Func<TimingProfile> timings,
+    Clock clock) : IDisposable
 {
     private const int MaxBytes = 64 << 20;
     private const long MaxWaitMs = 60_000, RateLimitWindowMs = 5 * 60_000;
 
-    private readonly RestrictedHttpClient _http;
-    private readonly HuggingFaceModelReference _target;
-    private readonly string _token;
-    private readonly Func<TimingProfile> _timings;
-    private readonly Clock _clock;
-
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
-    {
-        (_target, _token, _timings, _clock) = (target, token, timings, clock);
-        _http = CreateHttpClient(target.Hub, options);
-    }
+        : this(target, token, CreateHttpClient(target.Hub, options), timings, clock) { }
 
     /// <summary>
     /// Creates a client for a server that the node's owner did not choose, restricted to the IP addresses that
@@ -37,10 +30,7 @@ internal sealed class HuggingFaceClient : IDisposable
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, OutboundAddressPolicy rule, InterfaceBoundConnector connector,
         Func<TimingProfile> timings, Clock clock)
-    {
-        (_target, _token, _timings, _clock) = (target, token, timings, clock);
-        _http = new RestrictedHttpClient(() => rule, connector);
-    }
+        : this(target, token, new RestrictedHttpClient(() => rule, connector), timings, clock) { }
 
     /// <summary>Number of attempts before the server is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
@@ -99,14 +89,14 @@ internal sealed class HuggingFaceClient : IDisposable
                 && (error.Kind == WebSeedErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
             {
                 var waitMs = WebSeedCircuitBreaker.ComputeBackoffMs(
-                    error, rateLimits++, _timings() with { MaxOriginRetryMs = RateLimitWindowMs });
+                    error, rateLimits++, timings() with { MaxOriginRetryMs = RateLimitWindowMs });
                 await WaitForRateLimit(TimeSpan.FromMilliseconds(waitMs), cancellation);
                 continue;
             }
-            var backoffMs = WebSeedCircuitBreaker.ComputeBackoffMs(error, failures++, _timings()) +
+            var backoffMs = WebSeedCircuitBreaker.ComputeBackoffMs(error, failures++, timings()) +
                 RandomNumberGenerator.GetInt32(100);
             if (failures >= MaxAttempts || backoffMs > MaxWaitMs) throw Unreachable(Describe(error, url));
-            await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), _clock.Time, cancellation);
+            await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), clock.Time, cancellation);
         }
     }
 
@@ -117,14 +107,14 @@ internal sealed class HuggingFaceClient : IDisposable
         try
         {
             using var timeout = new CancellationTokenSource(
-                TimeSpan.FromMilliseconds(_timings().OriginStallMs), _clock.Time);
+                TimeSpan.FromMilliseconds(timings().OriginStallMs), clock.Time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
             var (received, isAnonymous) = await GetWithRedirectsAsync(url, linked.Token);
             using var response = received;
-            if (HuggingFaceErrors.FromResponse(response, _target, _token.Length > 0, isAnonymous) is { } error)
+            if (HuggingFaceErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
                 throw error;
             return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)
-                : (default, HttpRangeResponseValidator.ClassifyStatus(response, _clock.Time.GetUtcNow()));
+                : (default, HttpRangeResponseValidator.ClassifyStatus(response, clock.Time.GetUtcNow()));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -147,7 +137,7 @@ internal sealed class HuggingFaceClient : IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => http.Dispose();
 
     /// <summary>Returns the final response, and whether it is anonymous because the token was rejected.</summary>
     private async Task<(HttpResponseMessage Response, bool IsAnonymous)> GetWithRedirectsAsync(
@@ -156,12 +146,12 @@ internal sealed class HuggingFaceClient : IDisposable
         var isAnonymous = IsTokenRejected;
         for (var hops = 0; ; hops++)
         {
-            var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == _target.Hub.Server ? _token : "";
-            var response = await _http.GetAsync(url, range: null, token, cancellation);
+            var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == target.Hub.Server ? accessToken : "";
+            var response = await http.GetAsync(url, range: null, token, cancellation);
             if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
             {
                 response.Dispose();
-                (response, isAnonymous) = (await _http.GetAsync(url, range: null, token: "", cancellation), true);
+                (response, isAnonymous) = (await http.GetAsync(url, range: null, token: "", cancellation), true);
             }
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {
@@ -220,12 +210,12 @@ internal sealed class HuggingFaceClient : IDisposable
                 "again later";
         if (url.IsLoopback || !error.IsConnectFailure && error.Kind != WebSeedErrorKind.Stalled)
             return $"{error.Detail}; try again later";
-        return _http.Router.SelectProxy(url) is { } proxy
+        return http.Router.SelectProxy(url) is { } proxy
             ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
             : $"{error.Detail}; try again later, or set {url.Scheme.ToUpperInvariant()}_PROXY if this network " +
                 "requires a proxy";
     }
 
     private CommandException Unreachable(string reason) => new(
-        CommandExitCode.Incomplete, "hub-unreachable", $"could not get {_target.Model} from {_target.Hub}: {reason}");
+        CommandExitCode.Incomplete, "hub-unreachable", $"could not get {target.Model} from {target.Hub}: {reason}");
 }

@@ -41,16 +41,15 @@ internal static class HuggingFaceJsonParser
         var (name, commit) = (LegacyModelNames.Resolve(ReadString(root, "id")), ReadString(root, "sha"));
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
             throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
-        if (IsTrue(root, "private"))
+        if (GetValue(root, "private").ValueKind == JsonValueKind.True)
             throw new CommandException(
                 CommandExitCode.Refused, "private",
                 $"{name} is private, and adding it would let anyone copy it; publish it on {target.Hub} first");
-        if (IsTrue(root, "disabled")) throw HuggingFaceErrors.Disabled(target);
+        if (GetValue(root, "disabled").ValueKind == JsonValueKind.True) throw HuggingFaceErrors.Disabled(target);
         // The value is "auto", "manual" or false.
-        var isGated = root.TryGetProperty("gated", out var gated) && gated.ValueKind == JsonValueKind.String;
+        var isGated = GetValue(root, "gated").ValueKind == JsonValueKind.String;
         if (isGated && !hasToken) throw HuggingFaceErrors.Gated(target, hasToken);
-        var card = root.TryGetProperty("cardData", out var data) && data.ValueKind == JsonValueKind.Object
-            ? data : default;
+        var card = GetValue(root, "cardData");
         var (licences, licenceName) = (ReadLicences(card, root), ReadString(card, "license_name"));
         return new HuggingFaceModel(name, commit, licences, licenceName, isGated, [])
         {
@@ -75,11 +74,8 @@ internal static class HuggingFaceJsonParser
     /// <summary>Reads a repository's branches and tags with their commits, ignoring anything malformed.</summary>
     public static ImmutableArray<(GitRef Ref, string Commit)> ReadRefs(JsonElement root)
     {
-        IEnumerable<(GitRef, string)> Read(string kind) => root.ValueKind == JsonValueKind.Object
-            && root.TryGetProperty(kind, out var list) && list.ValueKind == JsonValueKind.Array
-            ? list.EnumerateArray().Select(
-                one => (new GitRef(ReadString(one, "name"), kind == "tags", 0), ReadString(one, "targetCommit")))
-            : [];
+        IEnumerable<(GitRef, string)> Read(string kind) => GetItems(root, kind).Select(
+            one => (new GitRef(ReadString(one, "name"), kind == "tags", 0), ReadString(one, "targetCommit")));
         return [.. Read("branches"), .. Read("tags")];
     }
 
@@ -97,7 +93,7 @@ internal static class HuggingFaceJsonParser
         var path = ReadString(entry, "path");
         if (ModelPath.Validate(path) is { } fault)
             throw CommandException.Usage("unsuitable", $"the file '{path}' of {target.Model} {fault}");
-        var large = entry.TryGetProperty("lfs", out var lfs) && lfs.ValueKind == JsonValueKind.Object ? lfs : default;
+        var large = GetValue(entry, "lfs");
         var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);
         return bytes is < 0 or > MaxFileBytes
             ? throw NotAHubError(target, $"the size of '{path}' is missing or implausible")
@@ -105,37 +101,32 @@ internal static class HuggingFaceJsonParser
     }
 
     private static long ReadSize(JsonElement entry) =>
-        entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
-            && size.TryGetInt64(out var bytes) ? bytes : -1;
+        GetValue(entry, "size") is { ValueKind: JsonValueKind.Number } size && size.TryGetInt64(out var bytes)
+            ? bytes : -1;
 
     /// <summary>Reads the licences from the model card, or else from the tags, which exist without a card.</summary>
     private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";
         if (ReadStringOrList(card, "license") is { IsEmpty: false } licences) return licences;
-        return root.TryGetProperty("tags", out var tags) && tags.ValueKind == JsonValueKind.Array
-            ? [
-                .. ReadStrings(tags).Where(tag => tag.StartsWith(Tag, StringComparison.Ordinal))
-                    .Select(tag => tag[Tag.Length..]),
-            ]
-            : [];
+        return [.. ReadStrings(root, "tags").Where(tag => tag.StartsWith(Tag, StringComparison.Ordinal))
+            .Select(tag => tag[Tag.Length..])];
     }
 
     private static ImmutableArray<string> ReadStringOrList(JsonElement element, string name) =>
-        element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out var value) ? []
-            : value.ValueKind == JsonValueKind.String ? [value.GetString()!]
-            : value.ValueKind == JsonValueKind.Array ? ReadStrings(value) : [];
+        GetValue(element, name) is { ValueKind: JsonValueKind.String } one
+            ? [one.GetString()!] : [.. ReadStrings(element, name)];
 
-    private static ImmutableArray<string> ReadStrings(JsonElement list) =>
-    [
-        .. list.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String)
-            .Select(item => item.GetString()!),
-    ];
+    private static IEnumerable<string> ReadStrings(JsonElement element, string name) =>
+        GetItems(element, name).Where(item => item.ValueKind == JsonValueKind.String).Select(item => item.GetString()!);
 
     private static string ReadString(JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value)
-            && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+        GetValue(element, name) is { ValueKind: JsonValueKind.String } value ? value.GetString()! : "";
 
-    private static bool IsTrue(JsonElement element, string name) =>
-        element.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.True;
+    private static JsonElement[] GetItems(JsonElement element, string name) =>
+        GetValue(element, name) is { ValueKind: JsonValueKind.Array } list ? [.. list.EnumerateArray()] : [];
+
+    /// <summary>Returns a property's value; undefined if it is absent or the element is not an object.</summary>
+    private static JsonElement GetValue(JsonElement element, string name) =>
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value) ? value : default;
 }

@@ -127,8 +127,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
             var (list, next) = await client.GetJsonAsync(page, cancellation);
             using (list) files.AddRange(HuggingFaceJsonParser.ReadFiles(list.RootElement, target));
             if (files.Count > MaxFiles)
-                throw CommandException.Usage(
-                    "too-many-files", $"{name} exceeds the limit of {MaxFiles} files");
+                throw CommandException.Usage("too-many-files", $"{name} exceeds the limit of {MaxFiles} files");
             page = next;
         }
         return files.ToImmutable();

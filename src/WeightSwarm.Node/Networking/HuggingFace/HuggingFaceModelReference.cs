@@ -76,7 +76,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
             Tag = tag,
             MayBePath = mayBePath,
             IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServerUrl.Public
-            || WebSeedUrl.Parse(endpoint, out _)?.Server == hub.Server,
+                || WebSeedUrl.Parse(endpoint, out _)?.Server == hub.Server,
         };
     }
 

@@ -43,8 +43,8 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
         // A withdrawal comes first, because the record of a proposal outlives its acceptance.
         if (core.FindWithdrawal(model) is var (entry, byFounder))
             return new ModelCatalogueStatus(
-                byFounder ? ModelCatalogueState.WithdrawnByFounder
-                    : ModelCatalogueState.WithdrawnByCurator, entry, isPrivate);
+                byFounder ? ModelCatalogueState.WithdrawnByFounder : ModelCatalogueState.WithdrawnByCurator, entry,
+                isPrivate);
         return core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
             ? new ModelCatalogueStatus(
                 ModelCatalogueState.Proposed, RecordBodyCodec.MapProposal(proposal).Entry, isPrivate)

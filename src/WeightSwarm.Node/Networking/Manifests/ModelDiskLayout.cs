@@ -47,7 +47,7 @@ internal sealed class ModelDiskLayout
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static ModelDiskLayout Open(ValidatedModelMetadata content, bool perSlice, string saveFolder) =>
-        perSlice && ReadCut(saveFolder) is { } pieces
+        perSlice && ReadSliceSize(saveFolder) is { } pieces
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
@@ -55,7 +55,7 @@ internal sealed class ModelDiskLayout
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void SaveSliceSize(string saveFolder, int pieces)
     {
-        if (!Directory.Exists(saveFolder) || ReadCut(saveFolder) is not null) return;
+        if (!Directory.Exists(saveFolder) || ReadSliceSize(saveFolder) is not null) return;
         AtomicFile.Write(
             Path.Combine(saveFolder, SliceSizeFileName),
             Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
@@ -87,7 +87,7 @@ internal sealed class ModelDiskLayout
     public IEnumerable<StoredModelFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 
-    private static int? ReadCut(string saveFolder)
+    private static int? ReadSliceSize(string saveFolder)
     {
         var path = Path.Combine(saveFolder, SliceSizeFileName);
         return FileMetadata.Read(path) is { Kind: FileKind.File, Bytes: < 16 }

@@ -25,22 +25,18 @@ internal static class ModelSourceFinder
     /// </summary>
     public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Find(model);
-        if (view is null) return [];
+        if (core?.View?.Find(model) is not { } view) return [];
         return [.. view.Holders.Where(h => h.Verified.Count > 0)
-            .Where(h => h.Node == core!.Self || IsPresent(core, h.Node))
+            .Where(h => h.Node == core.Self || IsPresent(core, h.Node))
             .Where(h => PeerAddressReader.GetGossipAddresses(core, h.Node).Count > 0)
-            .OrderByDescending(h => h.Node == core!.Self).ThenByDescending(h => h.Verified.Count)
+            .OrderByDescending(h => h.Node == core.Self).ThenByDescending(h => h.Verified.Count)
             .ThenBy(h => Hash256.Compute([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
             .SelectMany(h => PeerAddressReader.GetTorrentAddresses(core, h.Node))];
     }
 
     /// <summary>Returns the other online nodes that store part of the model or have part of it in the trash.</summary>
-    public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model)
-    {
-        var view = core?.View?.Find(model);
-        return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
-    }
+    public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model) =>
+        core?.View?.Find(model) is { } view ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core, n))] : [];
 
     public static Task<IReadOnlyList<NodeId>> GetHoldersAsync(
         this SwarmCoreWorkQueue queue, Hash256 model, CancellationToken cancellation) =>
@@ -49,19 +45,17 @@ internal static class ModelSourceFinder
     /// <summary>Returns the other online nodes that store the whole model.</summary>
     public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Find(model);
-        if (view is null) return [];
+        if (core?.View?.Find(model) is not { } view) return [];
         var complete = view.Holders.Where(h => h.Verified.Count == view.Entry.Slices);
-        return [.. complete.Select(h => h.Node).Where(n => IsPresent(core!, n))];
+        return [.. complete.Select(h => h.Node).Where(n => IsPresent(core, n))];
     }
 
     /// <summary>Returns the model slices that neither this node nor any other online node stores.</summary>
     public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Find(model);
-        if (view is null) return SliceSet.Empty;
-        var present = view.Holders.Where(h => h.Node == core!.Self || IsPresent(core, h.Node)).ToList();
-        var cached = core!.Cached.GetValueOrDefault(model, SliceSet.Empty);
+        if (core?.View?.Find(model) is not { } view) return SliceSet.Empty;
+        var present = view.Holders.Where(h => h.Node == core.Self || IsPresent(core, h.Node)).ToList();
+        var cached = core.Cached.GetValueOrDefault(model, SliceSet.Empty);
         return SliceSet
             .Create(Enumerable.Range(0, view.Entry.Slices).Where(s => !cached.Contains(s) && !present.Any(
                 h => h.Verified.Contains(s) && !h.Unavailable.Contains(s) || h.Trash.Contains(s))));
@@ -86,19 +80,17 @@ internal static class ModelSourceFinder
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Find(model);
-        if (view is null) return SliceSet.Empty;
-        var present = view.Holders.Where(h => IsPresent(core!, h.Node)).ToList();
+        if (core?.View?.Find(model) is not { } view) return SliceSet.Empty;
+        var present = view.Holders.Where(h => IsPresent(core, h.Node)).ToList();
         return SliceSet.Create(Enumerable.Range(0, view.Entry.Slices)
             .Where(s => present.Count(h => h.Verified.Contains(s)) < EnoughHolders));
     }
 
     private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Find(model);
-        if (view is null) return [];
+        if (core?.View?.Find(model) is not { } view) return [];
         return view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node)).Distinct()
-            .Where(n => IsPresent(core!, n));
+            .Where(n => IsPresent(core, n));
     }
 
     private static bool IsPresent(SwarmCore core, NodeId node) =>

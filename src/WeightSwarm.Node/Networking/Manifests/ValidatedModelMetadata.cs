@@ -57,8 +57,8 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
         Entry entry, byte[] manifestBytes, Metainfo metainfo)
     {
         var read = Manifest.Parse(manifestBytes);
-        if (read.Manifest is not { } manifest) return (null,
-            $"the manifest of {entry.Model} is invalid: {read.Reason}");
+        if (read.Manifest is not { } manifest)
+            return (null, $"the manifest of {entry.Model} is invalid: {read.Reason}");
         return CatalogueEntryValidator.Validate(entry, metainfo, manifest) is { } fault
             ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
             : (new ValidatedModelMetadata(entry, manifest, metainfo), "");

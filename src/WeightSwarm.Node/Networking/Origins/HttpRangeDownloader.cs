@@ -27,8 +27,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new WebSeedError(
-                WebSeedErrorKind.Stalled, "the server stalled in the middle of a response"));
+            return (0, new WebSeedError(WebSeedErrorKind.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -102,10 +101,10 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var diagnostic = new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding");
+        var error = new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding");
         try
         {
-            (var rangeResponse, diagnostic) = await FollowAsync(files, file, range, linked.Token);
+            (var rangeResponse, error) = await FollowAsync(files, file, range, linked.Token);
             if (rangeResponse is not null) return (rangeResponse, null);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -114,16 +113,15 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         }
         catch (ForbiddenAddressException e)
         {
-            diagnostic = new WebSeedError(WebSeedErrorKind.NotAllowed, e.Message);
+            error = new WebSeedError(WebSeedErrorKind.NotAllowed, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            diagnostic = new WebSeedError(
-                WebSeedErrorKind.Failing, $"the server cannot be reached: {e.Message}");
+            error = new WebSeedError(WebSeedErrorKind.Failing, $"the server cannot be reached: {e.Message}");
         }
         // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
-        return (null, diagnostic);
+        return (null, error);
     }
 
     private async Task<(HttpRangeResponse?, WebSeedError?)> FollowAsync(
@@ -144,9 +142,9 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
             var response = await ResolveAsync(files, file, url, range, cancellation);
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {
-                var (rangeResponse, diagnostic) = await ValidateAsync(files, file, range, response, cancellation);
+                var (rangeResponse, error) = await ValidateAsync(files, file, range, response, cancellation);
                 if (rangeResponse is not null) CacheTarget(files, file, url);
-                return (rangeResponse, diagnostic);
+                return (rangeResponse, error);
             }
             response.Dispose();
             if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
@@ -194,18 +192,16 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     {
         var (path, bytes) = files[file];
         var isIgnored = !SkipsToRange && response.StatusCode == HttpStatusCode.OK && range.Length < bytes;
-        var diagnostic = HttpRangeResponseValidator.Validate(
+        var error = HttpRangeResponseValidator.Validate(
             response, isIgnored ? new ByteRange(0, bytes - 1) : range, path, bytes, clock.Time.GetUtcNow());
-        if (isIgnored)
-            diagnostic ??= new WebSeedError(
-                WebSeedErrorKind.RangeIgnored, "the server sends only whole files");
-        if (diagnostic is null)
+        if (isIgnored) error ??= new WebSeedError(WebSeedErrorKind.RangeIgnored, "the server sends only whole files");
+        if (error is null)
             return (new HttpRangeResponse(
                 response, await response.Content.ReadAsStreamAsync(cancellation),
                 HttpRangeResponseValidator.GetBytesToSkip(response, range),
                 HttpRangeResponseValidator.GetLastOffset(response, range)), null);
         response.Dispose();
-        return (null, diagnostic);
+        return (null, error);
     }
 
     private void CacheTarget(WebSeedFileUrls files, int file, Uri target)

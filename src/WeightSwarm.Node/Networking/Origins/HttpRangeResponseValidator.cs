@@ -42,13 +42,11 @@ internal static class HttpRangeResponseValidator
     /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
     /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
-    public static WebSeedError? CheckPartialDelivery(
-        WebSeedError? error, long receivedBytes, bool isComplete)
+    public static WebSeedError? CheckPartialDelivery(WebSeedError? error, long receivedBytes, bool isComplete)
     {
         if (receivedBytes >= MinPartBytes) return error is { Kind: WebSeedErrorKind.Failing } ? null : error;
         return error is null && !isComplete
-            ? new WebSeedError(
-                WebSeedErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
+            ? new WebSeedError(WebSeedErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
             : error;
     }
 
@@ -58,8 +56,7 @@ internal static class HttpRangeResponseValidator
         var retryAfterMs = RetryAfterParser.GetDelayMs(response.Headers, now);
         return status switch
         {
-            429 => new WebSeedError(
-                WebSeedErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
+            429 => new WebSeedError(WebSeedErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
             408 or >= 500 =>
                 new WebSeedError(WebSeedErrorKind.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
@@ -68,8 +65,7 @@ internal static class HttpRangeResponseValidator
                     IsGated = IsGated(response),
                 },
             404 or 410 =>
-                new WebSeedError(
-                    WebSeedErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
+                new WebSeedError(WebSeedErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
             416 => WrongFile("the server's file is shorter than expected"),
             _ => WrongFile($"the server returned {status}"),
         };

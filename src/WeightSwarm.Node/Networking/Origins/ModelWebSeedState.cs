@@ -5,8 +5,7 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The file URLs and circuit breaker for one model at its download origin. Thread-safe.</summary>
-internal sealed class ModelWebSeedState(
-    ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
+internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
 {
     private const int MaxVerifiers = 16;
 
@@ -21,11 +20,8 @@ internal sealed class ModelWebSeedState(
 
     public WebSeedThrottle Server => server;
 
-    public WebSeedFileUrls Files { get; } = new(origin, file =>
-    {
-        var known = content.Metainfo.Files[file];
-        return (known.Path, known.Bytes);
-    });
+    public WebSeedFileUrls Files { get; } =
+        new(origin, file => (content.Metainfo.Files[file].Path, content.Metainfo.Files[file].Bytes));
 
     /// <summary>The circuit breaker for this model alone; <see cref="Server"/> has its own.</summary>
     public WebSeedCircuitBreaker Health { get; } = new();

@@ -8,25 +8,20 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// The HTTP client for download origins such as Hugging Face. Uses no cookies, automatic redirects or decompression,
 /// and connects only as its <see cref="OutboundHttpConnector"/> permits.
 /// </summary>
-internal sealed class RestrictedHttpClient : IDisposable
+internal sealed class RestrictedHttpClient(OutboundHttpConnector router) : IDisposable
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
         _idleTimeout = TimeSpan.FromSeconds(60);
-    private readonly HttpMessageInvoker _direct;
+    private readonly HttpMessageInvoker _direct = CreateInvoker(router, proxy: null);
 
     // A proxy has its own handler, so that a redirect to the proxy's address still has to pass the address rule.
     private readonly ConcurrentDictionary<ProxyEndpoint, HttpMessageInvoker> _proxied = new();
 
     /// <summary>Creates a client that never uses a proxy.</summary>
     public RestrictedHttpClient(Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector)
-        : this(new OutboundHttpConnector(rule, connector))
-    {
-    }
+        : this(new OutboundHttpConnector(rule, connector)) { }
 
-    public RestrictedHttpClient(OutboundHttpConnector router) =>
-        (Router, _direct) = (router, CreateInvoker(router, proxy: null));
-
-    public OutboundHttpConnector Router { get; }
+    public OutboundHttpConnector Router { get; } = router;
 
     /// <summary>
     /// Sends a GET request and returns as soon as the response headers arrive. A null range requests the whole

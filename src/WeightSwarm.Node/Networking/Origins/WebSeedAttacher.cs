@@ -20,7 +20,7 @@ internal sealed class WebSeedAttacher(
         string key, ValidatedModelMetadata content, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && origins.IsUsable(content.Entry);
-        if (wanted == (_token is not null)) return;
+        if (wanted == IsAttached) return;
         if (wanted)
         {
             _token = origins.IssueToken(content);

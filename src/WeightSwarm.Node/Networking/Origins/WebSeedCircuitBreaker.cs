@@ -14,14 +14,14 @@ internal sealed class WebSeedCircuitBreaker
     private readonly Lock _lock = new();
     private int _faults;
     private long _untilMs;
-    private WebSeedError? _diagnostic;
+    private WebSeedError? _lastError;
 
     /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
     public WebSeedError? LastError
     {
         get
         {
-            lock (_lock) return _diagnostic;
+            lock (_lock) return _lastError;
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed class WebSeedCircuitBreaker
     {
         lock (_lock)
             if (nowMs >= _untilMs)
-                (_faults, _untilMs, _diagnostic) = (0, 0, null);
+                (_faults, _untilMs, _lastError) = (0, 0, null);
     }
 
     /// <summary>
@@ -52,7 +52,7 @@ internal sealed class WebSeedCircuitBreaker
             _faults++;
             // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
-            (_untilMs, _diagnostic) = (nowMs + wait, error);
+            (_untilMs, _lastError) = (nowMs + wait, error);
         }
     }
 

@@ -35,6 +35,5 @@ internal sealed record WebSeedError(WebSeedErrorKind Kind, string Detail, long R
     public bool IsConnectFailure { get; init; }
 
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
-    public bool IsServerWide =>
-        Kind is WebSeedErrorKind.Busy or WebSeedErrorKind.Failing or WebSeedErrorKind.Stalled;
+    public bool IsServerWide => Kind is WebSeedErrorKind.Busy or WebSeedErrorKind.Failing or WebSeedErrorKind.Stalled;
 }

@@ -7,8 +7,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// The URLs of a model's files at its download origin, with their latest redirect targets. Thread-safe. The token
 /// (empty for none) is sent only to the origin's own server.
 /// </summary>
-internal sealed class WebSeedFileUrls(
-    WebSeedUrl origin, Func<int, (string Path, long Bytes)> fileAt, string token = "")
+internal sealed class WebSeedFileUrls(WebSeedUrl origin, Func<int, (string Path, long Bytes)> fileAt, string token = "")
 {
     private readonly ConcurrentDictionary<int, (Uri Target, long UntilMs)> _targets = new();
 

@@ -58,8 +58,7 @@ internal sealed partial class WebSeedRangeProxy(
     private long ComputeDeadline() => clock.Now.MonotonicMs + HoldStalls * timings().OriginStallMs;
 
     /// <summary>Waits until the download server may be retried; false if that would take too long.</summary>
-    private async Task<bool> WaitForBackoffAsync(
-        ModelWebSeedState model, long until, CancellationToken cancellation)
+    private async Task<bool> WaitForBackoffAsync(ModelWebSeedState model, long until, CancellationToken cancellation)
     {
         while (true)
         {

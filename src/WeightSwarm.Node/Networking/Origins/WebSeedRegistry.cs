@@ -18,8 +18,7 @@ internal sealed class WebSeedRegistry : IDisposable
 {
     private const int TokenBytes = 16;
 
-    private readonly ConcurrentDictionary<string, ModelWebSeedState> _modelsByToken =
-        new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ModelWebSeedState> _modelsByToken = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(Hash256 Model, string Origin), ModelWebSeedState> _models = new();
     private readonly ConcurrentDictionary<string, WebSeedThrottle> _servers = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string Server, ProxyEndpoint Proxy), WebSeedThrottle> _proxied = new();
@@ -45,11 +44,7 @@ internal sealed class WebSeedRegistry : IDisposable
         OutboundAddressPolicy.Create(_options.Listen, _timings == TimingProfile.Drill, _options.LocalOrigins);
 
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
-    public TimingProfile Timings
-    {
-        get => _timings;
-        set => _timings = value;
-    }
+    public TimingProfile Timings { get => _timings; set => _timings = value; }
 
     /// <summary>Current warnings about download origins, for the node's owner.</summary>
     public IReadOnlyList<WebSeedWarning> Warnings =>
@@ -74,8 +69,8 @@ internal sealed class WebSeedRegistry : IDisposable
     {
         var rule = Rule with { Public = true };
         var isLocalhost = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
-        var address = isLocalhost ? IPAddress.Loopback : IPAddress.TryParse(origin.Host, out var literal)
-            ? literal : null;
+        var address = isLocalhost ? IPAddress.Loopback
+            : IPAddress.TryParse(origin.Host, out var literal) ? literal : null;
         return address is null || rule.Allows(address) ? null
             : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
     }
@@ -98,13 +93,9 @@ internal sealed class WebSeedRegistry : IDisposable
     {
         if (entry.Origin.Length == 0) return "";
         if (WebSeedUrl.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
-        var now = _clock.Now.MonotonicMs;
-        if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
-            && model.Health.GetRemainingBackoffMs(now) > 0)
-            return DescribeBackoff(model.Health.GetRemainingBackoffMs(now), model.Health.LastError);
-        if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
-            return DescribeBackoff(server.Health.GetRemainingBackoffMs(now), server.Health.LastError);
-        return "available: nodes download from it while too few copies are online, but it never counts as a copy";
+        return DescribeBackoff(_models.GetValueOrDefault((entry.ModelId, origin.ToString()))?.Health)
+            ?? DescribeBackoff(_servers.GetValueOrDefault(origin.Server)?.Health)
+            ?? "available: nodes download from it while too few copies are online, but it never counts as a copy";
     }
 
     /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
@@ -146,15 +137,11 @@ internal sealed class WebSeedRegistry : IDisposable
     }
 
     /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
-    private WebSeedWarning? GetWarning(ModelWebSeedState model)
-    {
-        var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
-        return wait > 0 && model.Health.LastError is { } diagnostic
-            ? new WebSeedWarning(model.Origin.ToString(),
-                $"{model.Name}: its origin {model.Origin} is {DescribeBackoff(wait, diagnostic)}")
-            : null;
-    }
+    private WebSeedWarning? GetWarning(ModelWebSeedState model) => DescribeBackoff(model.Health) is { } backoff
+        ? new WebSeedWarning(model.Origin.ToString(), $"{model.Name}: its origin {model.Origin} is {backoff}") : null;
 
-    private static string DescribeBackoff(long remainingMs, WebSeedError? error) =>
-        $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {error?.Detail}";
+    private string? DescribeBackoff(WebSeedCircuitBreaker? health) =>
+        health?.GetRemainingBackoffMs(_clock.Now.MonotonicMs) is > 0 and var remainingMs
+            ? $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {health.LastError?.Detail}"
+            : null;
 }

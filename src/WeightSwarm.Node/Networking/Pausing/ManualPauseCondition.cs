@@ -4,28 +4,22 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>A pause requested by the owner, either timed or until resumed. Persists across restarts.</summary>
-internal sealed class ManualPauseCondition : IPauseCondition
+internal sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseCondition
 {
-    private readonly NodePauseRequestStore _store;
-    private readonly Clock _clock;
     private readonly Lock _lock = new();
-    private NodePauseRequest? _request;
+    private NodePauseRequest? _request = store.Pause.Get();
 
     // Monotonic time at which the pause was requested or loaded.
-    private long _sinceMs;
-
-    /// <summary>Loads any pause stored by an earlier run.</summary>
-    public ManualPauseCondition(NodeStore store, Clock clock) =>
-        (_store, _clock, _request, _sinceMs) = (store.Pause, clock, store.Pause.Get(), clock.Now.MonotonicMs);
+    private long _sinceMs = clock.Now.MonotonicMs;
 
     /// <summary>Sets the owner's pause request, or resumes work if null. The change is durable on return.</summary>
     public void Set(NodePauseRequest? request)
     {
-        var now = _clock.Now;
+        var now = clock.Now;
         if (request is not null) request = request with { DurationMs = request.UntilMs - now.UnixMs };
         lock (_lock)
         {
-            _store.Save(request);
+            store.Pause.Save(request);
             (_request, _sinceMs) = (request, now.MonotonicMs);
         }
     }
@@ -33,7 +27,7 @@ internal sealed class ManualPauseCondition : IPauseCondition
     public PauseReason? Check()
     {
         if (GetCurrentRequest() is not { } request) return null;
-        var now = _clock.Time.GetUtcNow();
+        var now = clock.Time.GetUtcNow();
         if (request.UntilMs is not { } until)
             return new PauseReason(
                 "owner", "until you run `weightswarm resume`", "run `weightswarm resume` to continue");
@@ -52,7 +46,7 @@ internal sealed class ManualPauseCondition : IPauseCondition
         lock (_lock)
         {
             if (_request is not { UntilMs: { } untilMs } request) return _request;
-            var now = _clock.Now;
+            var now = clock.Now;
             var maxLeftMs = request.DurationMs - (now.MonotonicMs - _sinceMs);
             if (untilMs - now.UnixMs > maxLeftMs + toleranceMs) untilMs = now.UnixMs + maxLeftMs!.Value;
             if (untilMs > now.UnixMs) return request with { UntilMs = untilMs };
@@ -73,7 +67,7 @@ internal sealed class ManualPauseCondition : IPauseCondition
 
     /// <summary>Formats a pause's end in local time: "18:30", "Tuesday 18:30" or "3 May 2027 18:30".</summary>
     private string FormatEnd(DateTimeOffset end, DateTimeOffset now) =>
-        TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
+        TimeZoneInfo.ConvertTime(end, clock.Time.LocalTimeZone).ToString(
             end - now <= TimeSpan.FromHours(12) ? "HH:mm"
                 : end - now < TimeSpan.FromDays(6) ? "dddd HH:mm" : "d MMMM yyyy HH:mm", CultureInfo.InvariantCulture);
 }

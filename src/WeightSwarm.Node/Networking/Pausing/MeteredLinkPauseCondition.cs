@@ -3,6 +3,13 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
+/// <summary>Detects whether the machine's internet connection is metered.</summary>
+internal interface IMeteredConnectionDetector
+{
+    /// <summary>Whether the system reports the connection as metered. May take several seconds.</summary>
+    Task<bool> IsMeteredAsync();
+}
+
 /// <summary>Pauses work while the connection is metered. Queries the system every 30 seconds.</summary>
 internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector link, LiveSettings settings, Clock clock)
     : IPauseCondition

@@ -15,16 +15,13 @@ internal sealed record EffectiveRateLimits(RateLimits Limits, string When, DateT
 /// The owner's weekly schedule of rate limits. Rules with time windows are evaluated in order, then the default; for
 /// each direction the first matching rule that sets a rate wins. Immutable and pure: the time and zone are arguments.
 /// </summary>
-internal sealed class RateLimitSchedule
+internal sealed class RateLimitSchedule(IEnumerable<RateLimitRule> rules)
 {
     // One week, plus a day to cover daylight saving changes.
     private static readonly TimeSpan _horizon = TimeSpan.FromDays(8);
 
-    /// <summary>Creates a schedule, moving the default rule to the end.</summary>
-    public RateLimitSchedule(IEnumerable<RateLimitRule> rules) => Rules = [.. rules.OrderBy(r => r.Windows.IsEmpty)];
-
     /// <summary>The rules in evaluation order; the default is last.</summary>
-    public ImmutableArray<RateLimitRule> Rules { get; }
+    public ImmutableArray<RateLimitRule> Rules { get; } = [.. rules.OrderBy(r => r.Windows.IsEmpty)];
 
     /// <summary>
     /// Returns a copy of the schedule with a rule added before the default rule, or in place of an existing rule with

@@ -4,25 +4,15 @@ namespace WeightSwarm.Node.Networking.Torrents;
 internal sealed class RelayStatistics
 {
     private long _bytes;
-    private volatile int _circuits;
-    private volatile bool _isOffered;
 
     /// <summary>Bytes forwarded since the daemon started.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>The number of connections currently being relayed.</summary>
-    public int Circuits
-    {
-        get => _circuits;
-        set => _circuits = value;
-    }
+    public int Circuits { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Whether this node currently offers to relay for other members.</summary>
-    public bool IsOffered
-    {
-        get => _isOffered;
-        set => _isOffered = value;
-    }
+    public bool IsOffered { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Records forwarded bytes. A byte that is received and sent on counts once.</summary>
     public void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);

@@ -30,16 +30,10 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
             core => ModelSourceFinder.GetHolders(core, model).Where(n => PeerAddressReader.IsBehindNat(core, n))
                 .ToList(),
             cancellation);
-        var connected = behindNat.Intersect(sessions.Peers);
-        foreach (var holder in connected.Where(holder => IsDue(holder, model, engine.ListenPort)))
-            sessions.SendTo(holder, stream => new Frame
-            {
-                Call = new Call
-                {
-                    Model = ByteString.CopyFrom(model.ToArray()),
-                    Port = (uint)GetPortForPeer(stream, engine)
-                },
-            });
+        var modelId = ByteString.CopyFrom(model.ToArray());
+        foreach (var holder in behindNat.Intersect(sessions.Peers).Where(peer => IsDue(peer, model, engine.ListenPort)))
+            sessions.SendTo(holder, stream =>
+                new Frame { Call = new Call { Model = modelId, Port = (uint)GetPortForPeer(stream, engine) } });
     }
 
     /// <summary>

@@ -44,8 +44,7 @@ internal sealed class Relay(
         if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
         if (slot is null) return "this relay is full";
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        end.CancelAfter(TunnelTransport.SetupTimeout);
+        using var end = TunnelTransport.CreateSetupTimeout(cancellation);
         using var callee = await rendezvous.CallAsync(target, end.Token);
         var circuit = new Circuit(caller.Peer, target, model, end);
         circuit.Priority = await inbox.QueryAsync(circuit.GetPriority, end.Token);

@@ -38,7 +38,7 @@ internal sealed partial class TunnelAcceptor(
         try
         {
             using var slot = _answering.TryTake(peer) ?? throw new IOException("too many tunnels are being set up");
-            using var timeout = CreateSetupTimeout(stopping);
+            using var timeout = TunnelTransport.CreateSetupTimeout(stopping);
             using var outer = await transport.ConnectAsync(peer, timeout.Token);
             await outer.Stream.WriteMessageAsync(new RelayRequest { Ticket = offer.Ticket }, timeout.Token);
             await RunAsync(outer, slot, stopping);
@@ -51,7 +51,7 @@ internal sealed partial class TunnelAcceptor(
 
     private async Task RunAsync(TunnelConnection outer, IDisposable setup, CancellationToken stopping)
     {
-        using var timeout = CreateSetupTimeout(stopping);
+        using var timeout = TunnelTransport.CreateSetupTimeout(stopping);
         using var tunnel = await transport.SecureAsServerAsync(outer, timeout.Token);
         var request = await tunnel.Stream.ReadMessageAsync(TunnelRequest.Parser, timeout.Token);
         // The relay is not trusted to have checked this.
@@ -90,13 +90,6 @@ internal sealed partial class TunnelAcceptor(
 
     private static IPAddress ToLoopbackAddress(byte[] seed) =>
         new([127, .. seed[..3].Select(value => (byte)(1 + value % 254))]);
-
-    private static CancellationTokenSource CreateSetupTimeout(CancellationToken stopping)
-    {
-        var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        timeout.CancelAfter(TunnelTransport.SetupTimeout);
-        return timeout;
-    }
 
     [LoggerMessage(1041, LogLevel.Debug, "A tunnel offered by {Peer} failed: {Reason}")]
     private partial void LogFailed(string peer, string reason);

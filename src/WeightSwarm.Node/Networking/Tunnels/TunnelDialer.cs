@@ -42,21 +42,16 @@ internal sealed partial class TunnelDialer(
             core => (core?.Self, GetRoutes(core, target, model is not null)), cancellation);
         foreach (var via in routes)
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            timeout.CancelAfter(TunnelTransport.SetupTimeout);
+            using var timeout = TunnelTransport.CreateSetupTimeout(cancellation);
             TunnelConnection? tunnel = null;
             try
             {
                 var outer = via == self ? await rendezvous.CallAsync(target, timeout.Token)
                     : await RequestAsync(via, target, model, timeout.Token);
                 tunnel = await transport.SecureAsClientAsync(outer, target, timeout.Token);
+                var modelId = ByteString.CopyFrom(model?.ToArray() ?? []);
                 await tunnel.Stream.WriteMessageAsync(
-                    new TunnelRequest
-                    {
-                        Bittorrent = model is not null,
-                        Model = ByteString.CopyFrom(model?.ToArray() ?? []),
-                    },
-                    timeout.Token);
+                    new TunnelRequest { Bittorrent = model is not null, Model = modelId }, timeout.Token);
                 LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
                 return tunnel;
             }

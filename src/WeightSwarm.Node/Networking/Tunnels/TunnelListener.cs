@@ -21,8 +21,7 @@ internal sealed partial class TunnelListener(
         var stopping = lifetime.ApplicationStopping;
         try
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            timeout.CancelAfter(TunnelTransport.SetupTimeout);
+            using var timeout = TunnelTransport.CreateSetupTimeout(stopping);
             var request = await tls.ReadMessageAsync(RelayRequest.Parser, timeout.Token);
             if (!await transport.IsMemberAsync(peer, timeout.Token))
             {

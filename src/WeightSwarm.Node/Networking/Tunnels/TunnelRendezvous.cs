@@ -28,7 +28,7 @@ internal sealed class TunnelRendezvous(GossipStreamTable sessions)
         try
         {
             using var registration = cancellation.Register(() => arrival.TrySetCanceled(cancellation));
-            if (sessions.SendTo(peer, new Frame { TunnelOffer = new TunnelOffer { Ticket = ticket } }) == 0)
+            if (!sessions.SendTo(peer, new Frame { TunnelOffer = new TunnelOffer { Ticket = ticket } }))
                 throw new IOException($"there is no gossip stream to {peer.ShortId}");
             return await arrival.Task;
         }

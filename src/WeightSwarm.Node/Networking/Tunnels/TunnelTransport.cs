@@ -8,6 +8,18 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
+/// <summary>A TLS connection of the tunnel protocol. Disposing of it closes everything beneath it.</summary>
+/// <param name="stream">The decrypted bytes.</param>
+/// <param name="peer">The node that the TLS handshake authenticated.</param>
+/// <param name="close">Releases the connection.</param>
+internal sealed class TunnelConnection(Stream stream, NodeId peer, Action close) : IDisposable
+{
+    public Stream Stream => stream;
+    public NodeId Peer => peer;
+
+    public void Dispose() => close();
+}
+
 /// <summary>
 /// Sets up a tunnel's two layers of mutual TLS 1.3: the connection to a member's gossip port, and the end-to-end layer
 /// inside it, which a relay can neither read nor alter. On failure, throws an exception for which
@@ -25,6 +37,13 @@ internal sealed class TunnelTransport(
     /// <summary>Limits the number of open tunnels that end at this node, whichever side opened them.</summary>
     public TunnelQuota Quota { get; } =
         new(FileDescriptorBudget.Current.Tunnels, Math.Max(2, FileDescriptorBudget.Current.Tunnels / 8));
+
+    public static CancellationTokenSource CreateSetupTimeout(CancellationToken cancellation)
+    {
+        var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(SetupTimeout);
+        return timeout;
+    }
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
     public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation) =>
