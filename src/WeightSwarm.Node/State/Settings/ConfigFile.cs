@@ -65,6 +65,8 @@ internal sealed class ConfigFile
         return file;
     }
 
+    public SettingLocation GetLocation(int line) => new(SettingSource.File, Path, line);
+
     private void Parse(string text)
     {
         if (text.Contains('\0', StringComparison.Ordinal))
@@ -126,7 +128,7 @@ internal sealed class ConfigFile
     }
 
     private void AddFault(int line, string value, string problem) =>
-        _faults.Add(new SettingError(new SettingLocation(SettingSource.File, Path, line), "", value, problem));
+        _faults.Add(new SettingError(GetLocation(line), "", value, problem));
 
     private static int GetLine(SyntaxNode node) => node.Span.Start.Line + 1;
 

@@ -9,7 +9,6 @@ namespace WeightSwarm.Node.State.Settings;
 public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, ILogger<LiveSettings> log)
 {
     private readonly Lock _lock = new();
-    private readonly Clock _clock = clock;
     private volatile NodeSettings _latest = atStartup;
 
     /// <summary>The settings at startup. Settings that require a restart are read from here.</summary>
@@ -46,7 +45,7 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
                 LogReloadRejected(read.Input.File);
                 return false;
             }
-            (_latest, ReadMs) = (read, _clock.Now.UnixMs);
+            (_latest, ReadMs) = (read, clock.Now.UnixMs);
             LogReloaded(read.Input.File);
             foreach (var value in GetPendingRestart().Select(read.GetValue))
                 LogPendingRestart(value.Setting.Name, value.Text);

@@ -114,8 +114,8 @@ public sealed class NodeSettings
         }
     }
 
-    private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) => ParseValue(
-        setting, entry.Item, entry.Texts, new SettingLocation(SettingSource.File, _file.Path, entry.Line));
+    private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) =>
+        ParseValue(setting, entry.Item, entry.Texts, _file.GetLocation(entry.Line));
 
     /// <summary>Parses a setting's values. If one is invalid, records an error and returns null.</summary>
     private SettingValue? ParseValue(Setting setting, int item, ImmutableArray<string> texts, SettingLocation place)
@@ -139,7 +139,7 @@ public sealed class NodeSettings
             : setting.IsRepeated ? $"this setting belongs under [[{setting.Section}]], with double brackets"
             : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(
-            new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name,
+            _file.GetLocation(entry.Line), entry.Name,
             string.Join(", ", entry.Texts.Select(UrlPasswordRedactor.Mask)), problem));
         return false;
     }
@@ -150,7 +150,7 @@ public sealed class NodeSettings
             foreach (var setting in SettingTable.All.Where(setting => setting.IsRequired && setting.Section == name))
                 if (!_file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
                     _faults.Add(new SettingError(
-                        new SettingLocation(SettingSource.File, _file.Path, line), setting.Name, "",
+                        _file.GetLocation(line), setting.Name, "",
                         $"this setting is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
     }
 }

@@ -376,8 +376,7 @@ public static class SettingTable
 
     private static Setting CreateScheduleSetting(
         string key, SettingValueType kind, string example, string description) =>
-        new(
-        $"limits.schedule.{key}", kind, "", description)
+        new($"limits.schedule.{key}", kind, "", description)
         {
             Example = example,
             IsRepeated = true,

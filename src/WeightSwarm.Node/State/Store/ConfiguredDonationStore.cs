@@ -24,8 +24,8 @@ internal sealed class ConfiguredDonationStore(Database database)
             : null;
 
     /// <summary>Durably records that the configuration file set up a donated folder.</summary>
-    public void Save(string path, ConfiguredFolderQuota donation) => database.Write(session =>
-        session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
+    public void Save(string path, ConfiguredFolderQuota donation) =>
+        database.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}"));
 
     /// <summary>Returns the size that WEIGHTSWARM_DONATE last specified for a path; null if it never did.</summary>
     public DonateVariableQuota? GetVariable(string path) => database.Read(session =>

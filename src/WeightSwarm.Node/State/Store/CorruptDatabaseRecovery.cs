@@ -1,8 +1,20 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Data.Sqlite;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Details of a recovery from database corruption. Immutable.</summary>
+/// <param name="AtMs">Unix milliseconds.</param>
+/// <param name="Detail">A description of the corruption.</param>
+/// <param name="Aside">The path that the corrupt file was moved to.</param>
+/// <param name="CopyMs">The time of the restored backup, Unix milliseconds; null if there was none and the data was
+/// salvaged from the corrupt file.</param>
+internal sealed record DatabaseRecoveryInfo(long AtMs, string Detail, string Aside, long? CopyMs);
+
+[JsonSerializable(typeof(DatabaseRecoveryInfo))]
+internal sealed partial class DatabaseRecoveryJsonContext : JsonSerializerContext;
 
 /// <summary>
 /// Replaces a corrupt database with its backup or, if there is none, with whatever can be salvaged. The corrupt file is
@@ -59,7 +71,7 @@ internal static class CorruptDatabaseRecovery
     /// <summary>Clears the record of the last recovery and deletes the corrupt files that were set aside.</summary>
     internal static void Clear(Database database)
     {
-        database.Write(session => session.SetMeta(RescueKey, null));
+        database.SetMeta(RescueKey, null);
         foreach (var aside in ListAsideFiles(database.FilePath)) Delete(aside);
     }
 

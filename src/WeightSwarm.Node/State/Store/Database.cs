@@ -3,6 +3,14 @@ using SQLitePCL;
 
 namespace WeightSwarm.Node.State.Store;
 
+/// <summary>The kind of change to a row. The values are SQLITE_DELETE, SQLITE_INSERT and SQLITE_UPDATE.</summary>
+internal enum SqliteRowChange
+{
+    Deleted = 9,
+    Added = 18,
+    Changed = 23,
+}
+
 /// <summary>
 /// The single, lock-protected connection to the node's SQLite database. Writes are durable (WAL, synchronous=FULL)
 /// before they return. Any corruption raises <see cref="DatabaseCorruptException"/> and blocks all further writes.
@@ -16,13 +24,12 @@ internal sealed class Database : IDisposable
 
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
-    private readonly string _path;
     private DatabaseCorruptException? _corruption;
     private bool _isClosed;
 
-    private Database(SqliteConnection connection, string path) => (_connection, _path) = (connection, path);
+    private Database(SqliteConnection connection, string path) => (_connection, FilePath) = (connection, path);
 
-    internal string FilePath => _path;
+    internal string FilePath { get; }
 
     /// <summary>Checks the file, creates or migrates it, and opens it for reading and writing.</summary>
     /// <exception cref="DatabaseCorruptException">The file is corrupt or not a database.</exception>
@@ -150,7 +157,7 @@ internal sealed class Database : IDisposable
     {
         // After a failed start, loops briefly outlive the store. They treat this exception as a normal shutdown.
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_corruption is not null) throw new DatabaseCorruptException(_path, _corruption.Message, _corruption);
+        if (_corruption is not null) throw new DatabaseCorruptException(FilePath, _corruption.Message, _corruption);
         try
         {
             return work();
@@ -158,14 +165,14 @@ internal sealed class Database : IDisposable
         catch (SqliteException e) when (DatabaseIntegrityCheck.IsCorruption(e))
         {
             raw.sqlite3_db_config(_connection.Handle, NoCheckpointOnClose, 1, out _);
-            _corruption = new DatabaseCorruptException(_path, e.Message, e);
+            _corruption = new DatabaseCorruptException(FilePath, e.Message, e);
             throw _corruption;
         }
         catch (SqliteException e) when (_environmentErrors.Contains(e.SqliteErrorCode))
         {
             throw new NodeStoreException(
-                $"the database {_path} cannot be used: {e.Message.TrimEnd('.')}. " +
-                (DatabaseErrors.Explain(_path, e) ?? "Check the free space and the permissions of its folder"), e);
+                $"the database {FilePath} cannot be used: {e.Message.TrimEnd('.')}. " +
+                (DatabaseErrors.Explain(FilePath, e) ?? "Check the free space and the permissions of its folder"), e);
         }
     }
 }

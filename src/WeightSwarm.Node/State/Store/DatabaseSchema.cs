@@ -21,12 +21,8 @@ internal static class DatabaseSchema
     internal static void Apply(SqliteConnection connection, int version)
     {
         if (version == LatestVersion) return;
-        if (version == 0) Run(connection, [Read("Schema.sql")]);
-        else Run(connection, _migrations.Where(m => m.Key > version).Select(m => m.Value));
-    }
-
-    private static void Run(SqliteConnection connection, IEnumerable<string> scripts)
-    {
+        var scripts = version == 0 ? [Read("Schema.sql")]
+            : _migrations.Where(m => m.Key > version).Select(m => m.Value);
         var session = new SqlSession(connection);
         session.InTransaction(() =>
         {

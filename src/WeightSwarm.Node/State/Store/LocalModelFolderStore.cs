@@ -25,10 +25,8 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     internal IReadOnlySet<Hash256> ListIds() => database.Read(session =>
         _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
 
-    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) => database.Read(session => session
-        .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", ReadModelRow,
-            ("$model", model.ToArray()))
-        .ConvertAll(row => ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id))));
+    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) =>
+        Load("model = $model ORDER BY folder", ("$model", model.ToArray()));
 
     /// <summary>Lists all local models, ordered by model and folder.</summary>
     public IReadOnlyList<LocalModelFolder> List() => database.Read(session =>
@@ -38,20 +36,16 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             .Query("SELECT local_model, slice FROM local_slice", row => (Id: row.GetInt64(0), Slice: row.GetInt32(1)))
             .ToLookup(row => row.Id, row => row.Slice);
         var files = session.Query(
-            $"SELECT {FileColumns}, local_model FROM local_file ORDER BY path", ReadFileAndModelId)
+            $"SELECT {FileColumns}, local_model FROM local_file ORDER BY path",
+            row => (Model: row.GetInt64(4), File: ReadFile(row)))
             .ToLookup(row => row.Model, row => row.File);
         return session.Query($"SELECT {ModelColumns} FROM local_model ORDER BY model, folder", ReadModelRow)
             .ConvertAll(row => ToLocalModel(row, slices[row.Id], files[row.Id]));
     });
 
     /// <summary>Returns the record of a model in one folder; null if there is none.</summary>
-    public LocalModelFolder? Find(LocalModelKey key) => database.Read(session =>
-    {
-        var rows = session.Query(
-            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND folder = $folder", ReadModelRow,
-            key.ToParameters());
-        return rows is [var row] ? ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id)) : null;
-    });
+    public LocalModelFolder? Find(LocalModelKey key) =>
+        Load("model = $model AND folder = $folder", key.ToParameters()) is [var folder] ? folder : null;
 
     /// <summary>
     /// Adds a model's folder with no verified slices; if it is already recorded, replaces only its file fingerprints.
@@ -76,8 +70,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     {
         _ids = null;
         foreach (var mark in Enum.GetValues<ModelFolderFlag>()) ModelFolderFlagStore.Clear(session, key, mark);
-        return session.Execute(
-            "DELETE FROM local_model WHERE model = $model AND folder = $folder", key.ToParameters());
+        return session.Execute("DELETE FROM local_model WHERE model = $model AND folder = $folder", key.ToParameters());
     }
 
     /// <summary>Records that a model's folder is now at another absolute path. The files are not touched.</summary>
@@ -167,9 +160,14 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
         return changed > 0 ? changed : throw CreateUnknownModelError(key);
     }
 
+    private List<LocalModelFolder> Load(string condition, params (string Name, object? Value)[] values) =>
+        database.Read(session => session
+            .Query($"SELECT {ModelColumns} FROM local_model WHERE {condition}", ReadModelRow, values)
+            .ConvertAll(row => ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id))));
+
     private static ModelRow ReadModelRow(SqliteDataReader row) => new(
-        row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)), row.IsDBNull(3)
-            ? null : row.ReadGuid(3));
+        row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)),
+        row.IsDBNull(3) ? null : row.ReadGuid(3));
 
     private static LocalModelFolder ToLocalModel(
         ModelRow row, IEnumerable<int> slices, IEnumerable<UserFileFingerprint> files) =>
@@ -183,9 +181,6 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     private static UserFileFingerprint ReadFile(SqliteDataReader row) =>
         new(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.ReadUnsigned(3));
-
-    private static (long Model, UserFileFingerprint File) ReadFileAndModelId(SqliteDataReader row) =>
-        (row.GetInt64(4), ReadFile(row));
 
     private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<UserFileFingerprint> files)
     {

@@ -5,8 +5,7 @@ internal static class MetaTableExtensions
 {
     private const string Select = "SELECT value FROM meta WHERE key = $key";
 
-    public static long? GetMeta(this SqlSession session, string key) =>
-        session.Scalar(Select, ("$key", key));
+    public static long? GetMeta(this SqlSession session, string key) => session.Scalar(Select, ("$key", key));
 
     public static string? GetMetaText(this SqlSession session, string key) =>
         session.QueryOne(Select, row => row.GetString(0), ("$key", key));
@@ -19,4 +18,16 @@ internal static class MetaTableExtensions
         value is null ? "DELETE FROM meta WHERE key = $key"
             : "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)",
         ("$key", key), ("$value", value));
+
+    public static long? GetMeta(this Database database, string key) => database.Read(session => session.GetMeta(key));
+
+    /// <summary>Stores a value in a transaction of its own; null deletes the key.</summary>
+    public static void SetMeta(this Database database, string key, object? value) =>
+        database.Write(session => session.SetMeta(key, value));
+
+    /// <summary>Lists the models that have a key made of the prefix and the model's id.</summary>
+    public static List<Hash256> ListMetaModels(this Database database, string prefix) => database.Read(session =>
+        session.Query(
+            $"SELECT substr(key, {prefix.Length + 1}) FROM meta WHERE key GLOB '{prefix}*'",
+            row => Hash256.TryParseHex(row.GetString(0), out var model) ? model : default));
 }

@@ -33,10 +33,10 @@ internal sealed class MonthlyTrafficStore(Database database)
     });
 
     /// <summary>Returns the monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
-    public long? GetCap() => database.Read(session => session.GetMeta(CapKey));
+    public long? GetCap() => database.GetMeta(CapKey);
 
     /// <summary>Durably replaces the monthly traffic cap; null removes it.</summary>
-    public void SaveCap(long? bytes) => database.Write(session => session.SetMeta(CapKey, bytes));
+    public void SaveCap(long? bytes) => database.SetMeta(CapKey, bytes);
 
     private static MonthTraffic? ReadMonth(SqlSession session, string prefix) =>
         session.GetMeta($"{prefix}_month") is { } month ? new MonthTraffic(

@@ -49,8 +49,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
     public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers) =>
-        database.Write(
-        session =>
+        database.Write(session =>
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
@@ -99,12 +98,10 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     /// Whether WEIGHTSWARM_INVITE or WEIGHTSWARM_INVITE_FILE has ever been applied for this network, even if the node
     /// was already a member or has left since.
     /// </summary>
-    public bool IsConfigured(NetworkId network) =>
-        database.Read(session => session.GetMeta(GetConfiguredKey(network))) is not null;
+    public bool IsConfigured(NetworkId network) => database.GetMeta(GetConfiguredKey(network)) is not null;
 
     /// <summary>Durably sets <see cref="IsConfigured"/>, which stays set after the node leaves.</summary>
-    public void SetConfigured(NetworkId network) =>
-        database.Write(session => session.SetMeta(GetConfiguredKey(network), 1));
+    public void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
 
     private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";
 

@@ -57,8 +57,7 @@ internal sealed class NodeStore : IDisposable
         Notifications = new NotificationStore(database);
         SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
-        ClosedCleanly = database.Read(
-            session => session.GetMeta(CleanKey)) != 0;
+        ClosedCleanly = database.GetMeta(CleanKey) != 0;
         LastRecovery = CorruptDatabaseRecovery.Read(database);
         WasRebuilt = rescued && LastRecovery is { CopyMs: null };
         database.SetChangeCallback(OnRowChanged);
@@ -205,5 +204,5 @@ internal sealed class NodeStore : IDisposable
         if (_irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 
-    private void MarkClean(int clean) => _database.Write(session => session.SetMeta(CleanKey, clean));
+    private void MarkClean(int clean) => _database.SetMeta(CleanKey, clean);
 }

@@ -73,8 +73,8 @@ internal sealed class NotificationStore(Database database)
             history.Diagnostics, diagnostic =>
             [
                 ("$address", address), ("$name", diagnostic.Name), ("$about", diagnostic.About),
-                ("$text", diagnostic.Text),
-                ("$told", diagnostic.NotifiedMs), ("$times", diagnostic.Occurrences), ("$over", diagnostic.ResolvedMs),
+                ("$text", diagnostic.Text), ("$told", diagnostic.NotifiedMs), ("$times", diagnostic.Occurrences),
+                ("$over", diagnostic.ResolvedMs),
             ]);
     });
 }

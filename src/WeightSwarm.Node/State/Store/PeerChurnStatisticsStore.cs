@@ -26,15 +26,11 @@ internal sealed class PeerChurnStatisticsStore(Database database)
         return database.Read(session =>
         {
             var until = GetLastContactMs(session, isSettled ? nowMs + 1 : startedMs) - TimingProfile.Real.LostMs;
-            (string, object?)[] bounds = [("$until", until), ("$day", DayMs)];
             var seen = session.Query(
                 $"SELECT count(*), coalesce(sum(last_ms < $until), 0), coalesce(sum({ObservedMsSql}), 0), "
                     + $"coalesce(min(first_ms), $until) FROM acquaintance WHERE {ObservedMsSql} > 0",
-                ReadTotals,
-                bounds)[0];
-            var gone = session.Query(
-                "SELECT nodes, departed, watched_ms, first_ms FROM departure",
-                ReadTotals)[0];
+                ReadTotals, ("$until", until), ("$day", DayMs))[0];
+            var gone = session.Query("SELECT nodes, departed, watched_ms, first_ms FROM departure", ReadTotals)[0];
             var first = gone.Nodes > 0 ? Math.Min(seen.First, gone.First) : seen.First;
             return new NodeLifetimeObservations(
                 seen.Nodes + gone.Nodes, seen.Departed + gone.Departed, (double)(seen.Ms + gone.Ms) / DayMs,

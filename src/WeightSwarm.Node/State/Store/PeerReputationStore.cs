@@ -29,12 +29,11 @@ internal sealed class PeerReputationStore(Database database)
         peers, peer => [
             ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()), ("$ms", unixMs)]);
 
-    public void SaveBan(PeerBan ban, Instant now) => WriteEach(
+    public void SaveBan(PeerBan ban, Instant now) => database.Write(
         "INSERT OR REPLACE INTO ban (node, address, until_ms, times, reason) " +
         "VALUES ($node, $address, $until, $times, $reason)",
-        [ban], b => [
-            ("$node", b.Peer.Hash.ToArray()), ("$address", b.Remote.GetAddressBytes()),
-            ("$until", b.UntilMs - now.MonotonicMs + now.UnixMs), ("$times", b.Times), ("$reason", b.Reason)]);
+        ("$node", ban.Peer.Hash.ToArray()), ("$address", ban.Remote.GetAddressBytes()),
+        ("$until", ban.UntilMs - now.MonotonicMs + now.UnixMs), ("$times", ban.Times), ("$reason", ban.Reason));
 
     /// <summary>Replaces the stored peer reputation scores with a snapshot taken at the given time.</summary>
     public void SaveScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
@@ -46,8 +45,7 @@ internal sealed class PeerReputationStore(Database database)
             session.Execute("DELETE FROM peer_score");
             session.ExecuteEach(
                 "INSERT INTO peer_score (node, points, at_ms) VALUES ($node, $points, $ms)", scores,
-                score => [
-                    ("$node", score.Peer.Hash.ToArray()), ("$points", score.Points), ("$ms", unixMs)]);
+                score => [("$node", score.Peer.Hash.ToArray()), ("$points", score.Points), ("$ms", unixMs)]);
         });
     }
 
@@ -92,8 +90,7 @@ internal sealed class PeerReputationStore(Database database)
         return points;
     }
 
-    private void WriteEach<T>(
-        string sql, IEnumerable<T> items, Func<T, (string Name, object? Value)[]> getParameters)
+    private void WriteEach<T>(string sql, IEnumerable<T> items, Func<T, (string Name, object? Value)[]> getParameters)
     {
         var all = items.ToList();
         if (all.Count == 0) return;

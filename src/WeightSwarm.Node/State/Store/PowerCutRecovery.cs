@@ -51,12 +51,10 @@ internal static class PowerCutRecovery
         (string, object?)[] values = [("$doubt", SuspectWindowMs), ("$now", nowMs)];
         session.Execute(
             "INSERT INTO doubted_slice (local_model, slice, since_ms) SELECT s.local_model, s.slice, $now " +
-            $"{RecentSlicesSql} " +
-            "AND m.donation IS NOT NULL ON CONFLICT DO NOTHING", values);
+            $"{RecentSlicesSql} AND m.donation IS NOT NULL ON CONFLICT DO NOTHING", values);
         session.Execute(
             "INSERT INTO scrub_read (local_model, slice, read_ms) SELECT s.local_model, s.slice, 0 " +
-            $"{RecentSlicesSql} " +
-            "ON CONFLICT DO UPDATE SET read_ms = 0", values);
+            $"{RecentSlicesSql} ON CONFLICT DO UPDATE SET read_ms = 0", values);
         return session.Execute(
             "DELETE FROM local_slice WHERE (local_model, slice) IN " +
             $"(SELECT s.local_model, s.slice {RecentSlicesSql} AND m.donation IS NOT NULL)", values);

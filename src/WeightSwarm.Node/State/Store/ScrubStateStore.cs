@@ -23,6 +23,8 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
 {
     private const string SelectModelRow =
         "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
+    private const string SaveReadTime = $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
+        "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms";
 
     private long _urgentRequests;
 
@@ -68,10 +70,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
         IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
         IReadOnlyCollection<ScrubCursor> cursors) => database.Write(session =>
     {
-        session.ExecuteEach(
-            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
-            "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
-            reads, read => ToParameters(read.Key, read.Slice, read.ReadMs));
+        session.ExecuteEach(SaveReadTime, reads, read => ToParameters(read.Key, read.Slice, read.ReadMs));
         session.Execute("DELETE FROM scrub_cursor");
         session.ExecuteEach(
             "INSERT INTO scrub_cursor (local_model, slice, piece, started_ms) " +
@@ -90,10 +89,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
         session.Execute(
             $"INSERT INTO doubted_slice (local_model, slice, since_ms) {SelectModelRow} ON CONFLICT DO NOTHING",
             ToParameters(key, slice, now));
-        return session.Execute(
-            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
-            "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
-            ToParameters(key, slice, 0));
+        return session.Execute(SaveReadTime, ToParameters(key, slice, 0));
     });
 
     /// <summary>
@@ -125,14 +121,14 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (nowMs - GetRereadMs(donation, model) < minIntervalMs) return;
-        database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
+        database.SetMeta(GetRereadKey(donation, model), nowMs);
         Interlocked.Increment(ref _urgentRequests);
     }
 
     /// <summary>Returns the Unix time in milliseconds of the last <see cref="RequestReread"/>; 0 if none.</summary>
     public long GetRereadMs(Guid? donation, Hash256 model) =>
         // A time in the future, from a wrong clock, would have everything read over and over.
-        database.Read(session => session.GetMeta(GetRereadKey(donation, model))) is { } ms
+        database.GetMeta(GetRereadKey(donation, model)) is { } ms
             && ms <= time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
 
     internal static string GetRereadKey(Guid? donation, Hash256 model = default) =>
@@ -140,8 +136,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
 
     /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
     public void ClearSuspect(LocalModelKey key, int slice) => database.Write(
-        "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
-        "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
+        $"DELETE FROM doubted_slice WHERE slice = $slice AND local_model = {LocalModelFolderStore.IdSubquery}",
         [.. key.ToParameters(), ("$slice", slice)]);
 
     public IReadOnlyList<int> ListSuspect(LocalModelKey key) => database.Read(session => session.Query(
@@ -150,8 +145,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
         key.ToParameters()));
 
     /// <summary>Counts the model slices that are flagged for re-verification, across all models.</summary>
-    public long CountSuspect() =>
-        database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
+    public long CountSuspect() => database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
     public void AddFault(DiskFault fault)
     {

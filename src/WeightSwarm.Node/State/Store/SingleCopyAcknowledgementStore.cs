@@ -5,9 +5,8 @@ internal sealed class SingleCopyAcknowledgementStore(Database database)
 {
     private const string Key = "single_copy_network";
 
-    public bool IsSetFor(NetworkId network) =>
-        database.Read(session => session.GetMetaText(Key)) == network.ToString();
+    public bool IsSetFor(NetworkId network) => database.Read(session => session.GetMetaText(Key)) == network.ToString();
 
     /// <summary>Durably sets the one network in which single copies are accepted; null for none.</summary>
-    public void Save(NetworkId? network) => database.Write(session => session.SetMeta(Key, network?.ToString()));
+    public void Save(NetworkId? network) => database.SetMeta(Key, network?.ToString());
 }

@@ -76,7 +76,7 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Dele
         if (kept)
             session.Execute(
                 $"INSERT INTO local_slice (local_model, slice, verified_ms) VALUES ({IdSubquery}, $slice, $now)",
-                [.. parameters, ("$now", Now)]);
+                [.. parameters, ("$now", time.GetUtcNow().ToUnixTimeMilliseconds())]);
         return kept;
     });
 
@@ -91,6 +91,4 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Dele
         session.ExecuteEach(
             $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
             slice => [.. key.ToParameters(), ("$slice", slice)]));
-
-    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -8,9 +8,8 @@ internal sealed class SpaceShortageStore(Database database)
     private const string Prefix = "short_for_ms:";
 
     /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is none.</summary>
-    public long Get(Guid donation) => database.Read(session => session.GetMeta(Prefix + donation)) ?? 0;
+    public long Get(Guid donation) => database.GetMeta(Prefix + donation) ?? 0;
 
     /// <summary>Saves the shortage's duration; 0 ends the shortage.</summary>
-    public void Save(Guid donation, long ms) =>
-        database.Write(session => session.SetMeta(Prefix + donation, ms == 0 ? null : ms));
+    public void Save(Guid donation, long ms) => database.SetMeta(Prefix + donation, ms == 0 ? null : ms);
 }

@@ -43,8 +43,7 @@ internal sealed class SqlSession(SqliteConnection connection)
         }
     }
 
-    internal List<T> Query<T>(
-        string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
+    internal List<T> Query<T>(string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
     {
         var rows = new List<T>();
         Visit(sql, row => rows.Add(map(row)), values);

@@ -20,11 +20,7 @@ public sealed class StateFolder : IDisposable
 
     private readonly FileStream _lock;
 
-    private StateFolder(string path, FileStream held)
-    {
-        FolderPath = path;
-        _lock = held;
-    }
+    private StateFolder(string path, FileStream held) => (FolderPath, _lock) = (path, held);
 
     /// <summary>Absolute path of the folder.</summary>
     public string FolderPath { get; }
@@ -78,8 +74,7 @@ public sealed class StateFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DaemonSetupException(
-                $"the state folder {full} cannot be created: {Explain(e, full, full)}", e);
+            throw new DaemonSetupException($"the state folder {full} cannot be created: {Explain(e, full, full)}", e);
         }
         return new StateFolder(full, AcquireLock(full));
     }

@@ -4,14 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 /// Thrown when the node's database or stored state cannot be used. The message names the file, the problem and the
 /// remedy.
 /// </summary>
-public class NodeStoreException : IOException
-{
-    /// <summary>Creates the exception with a message for users.</summary>
-    public NodeStoreException(string message) : base(message) { }
-
-    /// <summary>Creates the exception with a message for users and an inner exception.</summary>
-    public NodeStoreException(string message, Exception inner) : base(message, inner) { }
-}
+public class NodeStoreException(string message, Exception? inner = null) : IOException(message, inner);
 
 /// <summary>The database file is corrupt. It is left unmodified, and the message gives the remedy.</summary>
 public sealed class DatabaseCorruptException : NodeStoreException
@@ -31,6 +24,6 @@ public sealed class DatabaseCorruptException : NodeStoreException
 
     /// <summary>Creates the exception with a remedy other than a restart.</summary>
     internal DatabaseCorruptException(string databasePath, string detail, string remedy, Exception? inner)
-        : base($"the database {databasePath} is damaged ({detail.TrimEnd('.')}). {remedy}.", inner!) =>
+        : base($"the database {databasePath} is damaged ({detail.TrimEnd('.')}). {remedy}.", inner) =>
         (DatabasePath, Detail) = (databasePath, detail.TrimEnd('.'));
 }

@@ -103,15 +103,12 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     {
         lock (_cached)
         {
-            for (var index = 0; index < _cached.Count; index++)
-            {
-                var found = _cached[index];
-                if (found.Hash != hash) continue;
-                _cached.RemoveAt(index);
-                _cached.Insert(0, found);
-                return found.Metainfo;
-            }
-            return null;
+            var index = _cached.FindIndex(each => each.Hash == hash);
+            if (index < 0) return null;
+            var found = _cached[index];
+            _cached.RemoveAt(index);
+            _cached.Insert(0, found);
+            return found.Metainfo;
         }
     }
 

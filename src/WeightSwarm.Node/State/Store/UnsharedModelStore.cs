@@ -15,15 +15,13 @@ internal sealed class UnsharedModelStore(Database database)
     /// </summary>
     internal const int FirstLocalRule = 100_001;
 
-    public IReadOnlySet<Hash256> List() => database.Read(session => session.Query(
-        $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
-        .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
+    public IReadOnlySet<Hash256> List() => database.ListMetaModels(Prefix).ToHashSet();
 
     /// <summary>Returns the number of a model's decline rule; null if the model is shared.</summary>
-    internal int? GetRule(Hash256 model) => database.Read(session => (int?)session.GetMeta(Prefix + model));
+    internal int? GetRule(Hash256 model) => (int?)database.GetMeta(Prefix + model);
 
     /// <summary>Durably marks a model as unshared for as long as the given decline rule exists.</summary>
-    public void Add(Hash256 model, int rule) => database.Write(session => session.SetMeta(Prefix + model, rule));
+    public void Add(Hash256 model, int rule) => database.SetMeta(Prefix + model, rule);
 
     /// <summary>Marks a model as unshared under a new local rule, unless it is marked; returns its rule.</summary>
     internal int AddWithLocalRule(Hash256 model) => database.Write(session =>
@@ -40,5 +38,5 @@ internal sealed class UnsharedModelStore(Database database)
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
     /// <summary>Removes a model's mark, if any, so that it is shared again.</summary>
-    public void Remove(Hash256 model) => database.Write(session => session.SetMeta(Prefix + model, null));
+    public void Remove(Hash256 model) => database.SetMeta(Prefix + model, null);
 }
