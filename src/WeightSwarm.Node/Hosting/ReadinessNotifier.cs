@@ -12,9 +12,8 @@ namespace WeightSwarm.Node.Hosting;
 /// </summary>
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
-    HttpServerPorts web,
-    SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, SystemdNotifier systemd)
-    : BackgroundLoop(failure)
+    HttpServerPorts web, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
+    SystemdNotifier systemd) : BackgroundLoop(failure)
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

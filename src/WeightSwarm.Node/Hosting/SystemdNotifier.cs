@@ -15,15 +15,11 @@ internal enum SystemdNotifyResult
 /// Reports the daemon's state to systemd with the sd_notify(3) protocol: one datagram of NAME=VALUE lines to
 /// $NOTIFY_SOCKET. Thread-safe.
 /// </summary>
-internal sealed class SystemdNotifier
+/// <param name="address">$NOTIFY_SOCKET; empty disables notifications. A leading '@' denotes Linux's abstract
+/// namespace.</param>
+/// <param name="watchdog">See <see cref="WatchdogTimeout"/>.</param>
+internal sealed class SystemdNotifier(string address, TimeSpan? watchdog)
 {
-    private readonly string _socket;
-
-    /// <param name="socket">$NOTIFY_SOCKET. A leading '@' denotes Linux's abstract namespace; empty disables
-    /// notifications.</param>
-    /// <param name="watchdog">See <see cref="WatchdogTimeout"/>.</param>
-    public SystemdNotifier(string socket, TimeSpan? watchdog) => (_socket, WatchdogTimeout) = (socket, watchdog);
-
     /// <summary>Creates a notifier from this process's $NOTIFY_SOCKET, $WATCHDOG_USEC and $WATCHDOG_PID.</summary>
     public static SystemdNotifier FromEnvironment() =>
         FromEnvironment(Environment.GetEnvironmentVariable, Environment.ProcessId);
@@ -42,7 +38,7 @@ internal sealed class SystemdNotifier
     /// Time without <see cref="PingWatchdog"/> after which systemd kills the daemon, or null if the watchdog is off.
     /// Ping at half this interval.
     /// </summary>
-    public TimeSpan? WatchdogTimeout { get; }
+    public TimeSpan? WatchdogTimeout => watchdog;
 
     /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
     public SystemdNotifyResult NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
@@ -56,12 +52,12 @@ internal sealed class SystemdNotifier
 
     private SystemdNotifyResult Send(string message)
     {
-        if (_socket.Length == 0) return SystemdNotifyResult.Disabled;
+        if (address.Length == 0) return SystemdNotifyResult.Disabled;
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             socket.Blocking = false;
-            var path = _socket[0] == '@' ? string.Concat("\0", _socket.AsSpan(1)) : _socket;
+            var path = address[0] == '@' ? string.Concat("\0", address.AsSpan(1)) : address;
             socket.SendTo(Encoding.UTF8.GetBytes(message), new UnixDomainSocketEndPoint(path));
             return SystemdNotifyResult.Sent;
         }

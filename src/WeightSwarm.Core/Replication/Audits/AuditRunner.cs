@@ -103,7 +103,7 @@ internal sealed class AuditRunner(
             case AuditVerdict.Passed or AuditVerdict.Cleared:
                 _unreportedMs ??= now.MonotonicMs;
                 if (audit.Challenges > 1)
-                    Add(audit with
+                    _queue.Add(audit with
                     {
                         Challenges = audit.Challenges - 1,
                         Leaves = ChallengeLeafSelector.MaxLeaves,
@@ -111,7 +111,8 @@ internal sealed class AuditRunner(
                     });
                 break;
             case AuditVerdict.Denied:
-                Add(new ScheduledAudit(ended.Copy, AuditCause.Denial, now.MonotonicMs + timings.AuditConfirmMs, 1));
+                _queue.Add(
+                    new ScheduledAudit(ended.Copy, AuditCause.Denial, now.MonotonicMs + timings.AuditConfirmMs, 1));
                 break;
             case AuditVerdict.Failed:
                 AuditOtherReplicas(view, ended.Copy, now);
@@ -121,7 +122,7 @@ internal sealed class AuditRunner(
                 if (ended.Outcome == StorageChallengeOutcome.Offline) _scanner!.RecordMissed(ended.Copy.Holder);
                 break;
             case AuditVerdict.Inconclusive when context.IsAdvertised && audit.Tries + 1 < MaxTries:
-                Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
+                _queue.Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
                 break;
         }
         _queue.OnChallengeEnded(ended.Copy.Holder, timedOut: ended.Outcome == StorageChallengeOutcome.Offline);
@@ -133,11 +134,9 @@ internal sealed class AuditRunner(
     /// node's. The proofs are verified against the manifest, so they show which of the two nodes has the wrong data.
     /// </summary>
     public void ConfirmMismatch(ReplicaKey copy, Instant now) =>
-        Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
+        _queue.Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
 
     private Record? FindReport(NodeId auditor) => AuditReportCodec.Find(records, auditor);
-
-    private void Add(ScheduledAudit audit) => _queue.Add(audit);
 
     /// <summary>
     /// Saves a replica's audit history. Saves immediately if the replica is or was marked as failed, or if its node's
@@ -161,7 +160,7 @@ internal sealed class AuditRunner(
         {
             if (isTurn) _scanner!.RecordMissed(copy.Holder);
             else if (audit.Tries + 1 < MaxTries * 4)
-                Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
+                _queue.Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
         }
         // The sequence number is negative so that it cannot collide with that of a release.
@@ -201,7 +200,7 @@ internal sealed class AuditRunner(
             if (model.Holders.FirstOrDefault(h => h.Node == failed.Holder) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                     if (new ReplicaKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
-                        Add(new ScheduledAudit(
+                        _queue.Add(new ScheduledAudit(
                             copy, AuditCause.Failure, dueMs += GetGapMs(timings), BurstLeaves, BurstChallenges));
     }
 

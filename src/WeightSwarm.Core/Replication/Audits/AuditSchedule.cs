@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// New nodes are excluded, or anyone could create keys to audit their own replicas. <see cref="RoutineAuditPlanner"/>
 /// decides when each auditor acts.</para> <para>Valid for one view at one time. Not thread-safe.</para>
 /// </summary>
-internal sealed class AuditSchedule
+internal sealed class AuditSchedule(SwarmView view, Instant now)
 {
     /// <summary>Maximum number of auditors per replica and audit period (epoch).</summary>
     public const int PerCopy = 3;
@@ -26,9 +26,7 @@ internal sealed class AuditSchedule
 
     private static readonly Hash256 _salt = Hash256.Compute("weightswarm/aud/1\0"u8);
 
-    private readonly PlannerNodeTable _nodes;
-
-    public AuditSchedule(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
+    private readonly PlannerNodeTable _nodes = new(view, now);
 
     public static long GetEpoch(ReplicaKey copy, long unixMs, TimingProfile timings) =>
         (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;

@@ -45,7 +45,6 @@ internal sealed class DueAuditFinder(
     public bool IsWindowDue(TimingProfile timings, Instant now) =>
         AuditTimeWindows.GetWindow(now.UnixMs, timings) != _window;
 
-    /// <inheritdoc cref="RoutineAuditPlanner.RecordMissed"/>
     public void RecordMissed(NodeId holder) => _turns.RecordMissed(holder);
 
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch, SwarmView view, Instant now)

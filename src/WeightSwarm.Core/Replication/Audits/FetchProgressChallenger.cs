@@ -22,23 +22,22 @@ internal sealed class FetchProgressChallenger(
     private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
         BytesPerSecond = 50_000;
 
-    private readonly SortedDictionary<ReplicaKey, PendingProgressChallenge> _open = [];
-    private readonly SortedDictionary<NodeId, Claimant> _claimants = [];
-    private readonly SortedDictionary<ReplicaKey, RetryState> _next = [];
+    private readonly SortedDictionary<ReplicaKey, OpenChallenge> _open = [];
+    private readonly SortedDictionary<NodeId, ChallengedPeer> _claimants = [];
+    private readonly SortedDictionary<ReplicaKey, ChallengeBackoff> _next = [];
     private ImmutableArray<FetchProgressCheck> _checks = [];
 
     /// <param name="AskedMs">Time of the last challenge.</param>
     /// <param name="Open">Number of unanswered challenges.</param>
     /// <param name="Responsive">Whether the last challenge was answered with the correct leaf.</param>
-    private readonly record struct Claimant(long AskedMs, int Open, bool Responsive);
+    private readonly record struct ChallengedPeer(long AskedMs, int Open, bool Responsive);
 
-    private sealed record PendingProgressChallenge(
-        Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
+    private sealed record OpenChallenge(Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
 
     /// <param name="NotBeforeMs">Earliest time of the next challenge.</param>
     /// <param name="Tries">Number of unsuccessful challenges.</param>
     /// <param name="Denials">Number of times the claimant denied having data that its claim reports.</param>
-    private readonly record struct RetryState(long NotBeforeMs, int Tries, int Denials);
+    private readonly record struct ChallengeBackoff(long NotBeforeMs, int Tries, int Denials);
 
     /// <summary>Number of challenges since startup, and how many got the correct Merkle leaf in reply.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
@@ -82,7 +81,7 @@ internal sealed class FetchProgressChallenger(
         if (ended.Outcome == StorageChallengeOutcome.Proven)
         {
             Count = (Count.Challenges, Count.Shown + 1);
-            _next[ended.Claim] = new RetryState(open.NotBeforeMs, 0, 0);
+            _next[ended.Claim] = new ChallengeBackoff(open.NotBeforeMs, 0, 0);
             views.OnProven(ended.Claim, open.Parts, open.ReportedAtMs, now);
         }
         else if (views.FindAttempt(ended.Claim) is { Open: true }) OnUnproven(ended, timings, now);
@@ -97,13 +96,13 @@ internal sealed class FetchProgressChallenger(
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
         if (ended.Outcome == StorageChallengeOutcome.NotHeld) denials++;
         var gapMs = Backoff.Compute(timings.PlanMs, tries, timings.PlanMs << MaxDoublings);
-        _next[ended.Claim] = new RetryState(now.MonotonicMs + gapMs, tries + 1, denials);
+        _next[ended.Claim] = new ChallengeBackoff(now.MonotonicMs + gapMs, tries + 1, denials);
         if (ended.Outcome == StorageChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
         else views.OnUnproven(ended.Claim);
     }
 
     /// <summary>Whether a node has its maximum of unanswered challenges (just one if it is unresponsive).</summary>
-    private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
+    private static bool IsBusy(ChallengedPeer peer) => peer.Open >= (peer.Responsive ? MaxPerClaimant : 1);
 
     private long GetDueMs(FetchProgressCheck check)
     {
@@ -120,8 +119,7 @@ internal sealed class FetchProgressChallenger(
         // The sequence number cannot collide with that of an audit, a release or a timed challenge.
         var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
         _open.Add(
-            claim,
-            new PendingProgressChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
+            claim, new OpenChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
         var claimant = _claimants.GetValueOrDefault(claim.Holder);
         _claimants[claim.Holder] = claimant with { AskedMs = now.MonotonicMs, Open = claimant.Open + 1 };
         Count = (Count.Challenges + 1, Count.Shown);

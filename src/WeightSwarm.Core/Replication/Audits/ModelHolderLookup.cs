@@ -12,6 +12,15 @@ internal static class ModelHolderLookup
         view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Unavailable.Contains(copy.Slice);
 
+    /// <summary>Whether a node advertises a slice of the model, even if its volume is unavailable.</summary>
+    public static bool IsStoredOn(this ModelReplicationSnapshot model, NodeId node, int slice)
+    {
+        foreach (var holder in model.Holders)
+            if (holder.Node == node)
+                return holder.Verified.Contains(slice);
+        return false;
+    }
+
     public static ModelSlicesOnNode? BinarySearch(this ImmutableArray<ModelSlicesOnNode> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;

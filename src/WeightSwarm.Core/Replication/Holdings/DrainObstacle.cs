@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
@@ -23,7 +24,8 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
         foreach (var model in view.Watched)
         {
             if (model.Holders.FirstOrDefault(h => h.Node == view.Self) is not { InPlace: false } own) continue;
-            var claimed = SliceSet.Create(model.Claims.Where(c => !Holds(model, c)).Select(claim => claim.Slice));
+            var claimed = SliceSet.Create(
+                model.Claims.Where(claim => !model.IsStoredOn(claim.Node, claim.Slice)).Select(claim => claim.Slice));
             var blocked = own.Verified.Slices.Where(slice => !claimed.Contains(slice))
                 .Select(slice => (Slice: slice, Facts: reader.Read(model.Entry.ModelId, slice)!))
                 .Where(s => ReplicaDeletionProcedure.CountSeen(s.Facts) < s.Facts.Target
@@ -45,9 +47,6 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
                 .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
             .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();
     }
-
-    private static bool Holds(ModelReplicationSnapshot model, FetchClaim claim) =>
-        model.Holders.Any(holder => holder.Node == claim.Node && holder.Verified.Contains(claim.Slice));
 
     // How many new nodes count depends on the target, so each one has to be tried.
     private static int GetReachableTarget(ReplicaDeletionInput facts) => Enumerable.Range(0, facts.Target)

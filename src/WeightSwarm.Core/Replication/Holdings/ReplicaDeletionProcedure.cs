@@ -130,8 +130,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         if (visible < needed)
             return KeepWaiting(attempt, $"waiting for copies elsewhere: {visible} of {needed} seen");
         if (input.BlockedReason is { } why) return KeepWaiting(attempt, why);
-        if (input.MonitorsUnreachable)
-            return KeepWaiting(attempt, MonitorsUnreachableText);
+        if (input.MonitorsUnreachable) return KeepWaiting(attempt, MonitorsUnreachableText);
         if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for its turn");
         if (!input.MayAnnounce) return KeepWaiting(attempt, "waiting for this node's other deletions to finish");
         var announced = attempt with
@@ -151,8 +150,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     private ReplicaDeletionStep AdvancePending(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
         if (input.BlockedReason is { } why) return Withdraw(attempt, now, why);
-        if (input.MonitorsUnreachable)
-            return Withdraw(attempt, now, MonitorsUnreachableText);
+        if (input.MonitorsUnreachable) return Withdraw(attempt, now, MonitorsUnreachableText);
         if (2 * input.Neighbours < attempt.NeighboursAtStart)
             return Withdraw(
                 attempt, now, $"only {input.Neighbours} of {attempt.NeighboursAtStart} peers are still connected");

@@ -22,9 +22,9 @@ internal sealed class SpaceRebalancer(
     // Models whose last round failed, and when they may have another, in monotonic milliseconds.
     private readonly SortedDictionary<Hash256, long> _retryMs = [];
     private long? _startMs;
-    private SliceSwapRound? _round;
+    private RebalanceRound? _round;
 
-    private sealed class SliceSwapRound(SliceSwapPlan exchange, int copies, Instant started)
+    private sealed class RebalanceRound(SliceSwapPlan exchange, int copies, Instant started)
     {
         public SliceSwapPlan Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
@@ -107,7 +107,7 @@ internal sealed class SpaceRebalancer(
             if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
                 || SliceSwapPlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
                     is not { } exchange) continue;
-            _round = new SliceSwapRound(exchange, copies, now);
+            _round = new RebalanceRound(exchange, copies, now);
             foreach (var (slice, holders) in sources.Take(exchange.Fetches.Length))
                 Challenge(_round, slice, holders[(int)random.NextBelow(holders.Length)].Node, view.Policy.Timings);
             return;
@@ -116,7 +116,7 @@ internal sealed class SpaceRebalancer(
         _startMs = now.MonotonicMs + view.Policy.Timings.ReleaseStepMs;
     }
 
-    private void Challenge(SliceSwapRound round, SliceAwaitingSpace slice, NodeId holder, TimingProfile timings)
+    private void Challenge(RebalanceRound round, SliceAwaitingSpace slice, NodeId holder, TimingProfile timings)
     {
         var nonce = Nonce.Derive(secret.Span, round.Started.UnixMs, slice.Model, slice.Slice, holder);
         round.Unproven.Add(nonce);
@@ -125,7 +125,7 @@ internal sealed class SpaceRebalancer(
     }
 
     private void ReviewReleases(
-        SliceSwapRound round, SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
+        RebalanceRound round, SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
     {
         var slices = SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice));
         var left = shortages.Where(s => s.Model == round.Model && slices.Contains(s.Slice)).ToList();
@@ -135,7 +135,7 @@ internal sealed class SpaceRebalancer(
         else round.Copies = copies;
     }
 
-    private void ReviewFetches(SliceSwapRound round, TimingProfile timings, Instant now)
+    private void ReviewFetches(RebalanceRound round, TimingProfile timings, Instant now)
     {
         var slices = round.Exchange.Fetches.Select(slice => slice.Slice).ToList();
         var held = slices.Count(replication.GetReleasable(round.Model).Contains);
@@ -147,10 +147,10 @@ internal sealed class SpaceRebalancer(
         End(round, retryInMs: held == 0 ? timings.SurplusMs : 0, now);
     }
 
-    private static bool HasExpired(SliceSwapRound round, TimingProfile timings, Instant now) =>
+    private static bool HasExpired(RebalanceRound round, TimingProfile timings, Instant now) =>
         now.MonotonicMs - round.Started.MonotonicMs > timings.IntentTtlMs;
 
-    private void End(SliceSwapRound round, long retryInMs, Instant now)
+    private void End(RebalanceRound round, long retryInMs, Instant now)
     {
         if (retryInMs > 0) _retryMs[round.Model] = now.MonotonicMs + retryInMs;
         (_round, replication.SpaceFreedFor) = (null, null);

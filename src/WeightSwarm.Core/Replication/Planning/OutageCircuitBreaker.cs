@@ -58,10 +58,8 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     {
         var reading = (Int128)seen << FractionBits;
         if (_lastMs is not { } last) _average = reading;
-        else if (nowMs > last) Approach(reading, nowMs - last);
+        else if (nowMs > last)
+            _average += (reading - _average) * (nowMs - last) / (timings.BreakerWindowMs + nowMs - last);
         _lastMs = nowMs;
     }
-
-    private void Approach(Int128 reading, long stepMs) =>
-        _average += (reading - _average) * stepMs / (timings.BreakerWindowMs + stepMs);
 }

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
@@ -62,16 +63,8 @@ internal static class ReplicationPlanExpiry
             if (!holder.Unavailable.IsEmpty)
                 return true;
         foreach (var claim in model.Claims)
-            if (!Holds(model, claim))
+            if (!model.IsStoredOn(claim.Node, claim.Slice))
                 return true;
-        return false;
-    }
-
-    private static bool Holds(ModelReplicationSnapshot model, FetchClaim claim)
-    {
-        foreach (var holder in model.Holders)
-            if (holder.Node == claim.Node)
-                return holder.Verified.Contains(claim.Slice);
         return false;
     }
 

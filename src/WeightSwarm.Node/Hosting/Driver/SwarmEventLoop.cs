@@ -18,10 +18,9 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
-    ReplicaWorkQueue fetches,
-    PreDeletionProofRequester releaseProofs, AuditChallengeSender audits, TimedChallengeSender timed,
-    FetchProgressChallengeSender progress, GossipAdmissionControl gate, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    ReplicaWorkQueue fetches, PreDeletionProofRequester releaseProofs, AuditChallengeSender audits,
+    TimedChallengeSender timed, FetchProgressChallengeSender progress, GossipAdmissionControl gate,
+    BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private const int MaxInputsPerBatch = 256;
     private const long ScoreSaveIntervalMs = 60_000;
@@ -168,12 +167,10 @@ internal sealed class SwarmEventLoop(
         // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
         store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheRecencyRequest>().Select(save => save.Marks)]);
         // Claims are short-lived and are made again after a restart, so they are not stored.
-        var accepted =
-            outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
-            .ToList();
+        var accepted = outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
+            .Where(r => r.Kind != RecordKind.Claim).ToList();
         var forgotten = outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record)
-            .Where(r => r.Kind != RecordKind.Claim)
-            .ToList();
+            .Where(r => r.Kind != RecordKind.Claim).ToList();
         if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetRegister));
         if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
             GetRegister(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));

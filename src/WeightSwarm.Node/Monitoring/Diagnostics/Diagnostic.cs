@@ -3,6 +3,19 @@ using System.Text.RegularExpressions;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
+/// A kind of problem, as listed in the manual. The name is stable and in kebab-case, because programs compare it.
+/// <c>Brief</c> is a lower-case clause of at most 40 characters. The remedy puts commands in backticks.
+/// </summary>
+public sealed record DiagnosticKind(string Name, Severity Severity, string Brief, string Meaning, string Remedy)
+{
+    /// <summary>
+    /// Whether the problem also appears in the <c>warnings</c> of <c>status --json</c>. Programs may raise alerts from
+    /// that list, so it contains only failures on this machine.
+    /// </summary>
+    public bool IsWarning { get; init; }
+}
+
+/// <summary>
 /// A current problem, described for the machine's owner. <c>About</c> is the affected folder, model or node (empty for
 /// this node); together with <c>Kind</c> it identifies the problem. <c>Text</c> says what is affected and what was
 /// observed. <c>Remedy</c> says how to fix it, with commands in backticks. Neither ends in a full stop.

@@ -24,8 +24,8 @@ internal sealed class ModelDiagnostics(
         // Counting a large catalogue is slow, so do it off the core's thread.
         if (await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is not { } reach) return [];
         return CheckModels(
-            OwnDonatedSpaceOverlay.ApplyTo(reach.View, ledger), clock.Now, reach, network.IsFounder, ports.Text,
-            singleCopy.AppliesTo(reach.View));
+            NetworkDiagnostics.WithCurrentDonations(reach.View, ledger), clock.Now, reach, network.IsFounder,
+            ports.Text, singleCopy.AppliesTo(reach.View));
     }
 
     internal static IEnumerable<Diagnostic> CheckModels(

@@ -27,13 +27,26 @@ internal sealed class NetworkDiagnostics(
         if (!isMember) return [NoNetwork];
         if (view is not null && singleCopy.AppliesTo(view)) return [SingleCopyAcknowledgement.CreateNote(ports.Text)];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
-        if (view is not null) view = OwnDonatedSpaceOverlay.ApplyTo(view, ledger);
+        if (view is not null) view = WithCurrentDonations(view, ledger);
         var membership = CheckMembership(view, now, silentMs, ports.Text);
         var subnet = view is null ? null : SharedSubnetCheck.Check(view, now, network.IsFounder);
         // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.
         if (subnet is not null && membership?.Kind == DiagnosticKinds.NoSpareNode)
             membership = membership with { Remedy = subnet.Remedy };
         return [.. new[] { subnet, membership }.OfType<Diagnostic>()];
+    }
+
+    /// <summary>Updates this node's donated space in a view, because its published record lags by minutes.</summary>
+    public static SwarmView WithCurrentDonations(SwarmView view, DonationLedger ledger)
+    {
+        var donated = ledger.DonatedBytes;
+        if (!view.Nodes.TryGetValue(view.Self, out var self) || self.DonatedBytes == donated) return view;
+        var current = self with
+        {
+            DonatedBytes = donated,
+            FreeBytes = Math.Max(0, self.FreeBytes + donated - self.DonatedBytes),
+        };
+        return view with { Nodes = view.Nodes.SetItem(view.Self, current) };
     }
 
     private static Diagnostic NoNetwork => new(

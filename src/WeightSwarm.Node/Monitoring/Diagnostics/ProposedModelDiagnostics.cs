@@ -26,9 +26,8 @@ internal sealed class ProposedModelDiagnostics(SwarmCoreWorkQueue inbox, Network
                 DiagnosticKinds.ProposalsWait, "",
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 SentenceFormatter.JoinFirst(waiting),
-                $"`weightswarm proposals` lists them; `weightswarm proposals accept " +
-                $"{ShellQuoting.Quote(waiting[0])}` " +
-                "accepts the first")
+                "`weightswarm proposals` lists them; `weightswarm proposals accept " +
+                $"{ShellQuoting.Quote(waiting[0])}` accepts the first")
             {
                 Items = waiting,
             };

@@ -10,3 +10,15 @@ public enum Severity
     /// <summary>Replicas are at risk until the owner acts.</summary>
     Danger,
 }
+
+/// <summary>Formats severities for machine-readable output.</summary>
+internal static class SeverityText
+{
+    /// <summary>Returns "danger", "attention" or "note".</summary>
+    public static string Format(Severity severity) => severity switch
+    {
+        Severity.Danger => "danger",
+        Severity.Attention => "attention",
+        _ => "note",
+    };
+}

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -30,3 +31,10 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
             .DistinctBy(alert => alert.Key),
     ];
 }
+
+/// <summary>
+/// The changes that a notification recipient has not been sent yet: new alerts (most severe first) and resolved alerts.
+/// Also counts the earlier alerts that still need attention.
+/// </summary>
+internal sealed record AlertChanges(
+    ImmutableArray<Alert> Raised, ImmutableArray<ProblemNotification> Resolved, int OtherCount);

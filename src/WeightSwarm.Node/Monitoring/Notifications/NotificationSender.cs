@@ -4,6 +4,12 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
+/// <summary>
+/// The result of sending a notification. The detail is the response or the error, as a short phrase without a full
+/// stop.
+/// </summary>
+internal sealed record NotificationDeliveryResult(bool IsDelivered, string Detail);
+
 /// <summary>Delivers one notification to one receiver. Thread-safe.</summary>
 internal sealed class NotificationSender(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock)
     : IDisposable

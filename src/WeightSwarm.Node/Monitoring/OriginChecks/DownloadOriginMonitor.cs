@@ -13,6 +13,11 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
+/// <summary>The result of checking whether a model is still available at the URL that it came from.</summary>
+/// <param name="State"><see cref="DownloadOriginState.Unknown"/> if this node may not connect to the origin.</param>
+/// <param name="Detail">See <see cref="UpstreamCheckResult.Detail"/>.</param>
+internal readonly record struct UpstreamProbeResult(DownloadOriginState State, string Detail = "");
+
 /// <summary>
 /// Checks whether this node's models can still be downloaded from their origins, and gossips the results. Sends at most
 /// one report per planning interval, because some daemon versions do not relay them any faster.

@@ -1,18 +1,20 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
-internal enum ReplicaCountingDecision
-    : byte
-{ NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
+internal enum ReplicaCountingDecision : byte
+{
+    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit,
+}
 
 /// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
 internal enum FetchClaimStatus : byte
 {
-    Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
+    Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken,
 }
 
 /// <summary>The replica counts of one model slice.</summary>
@@ -108,8 +110,17 @@ internal sealed class ModelReplicaCounter
             ReplicaDeficitCalculator.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>Returns the index of the model's first fetch claim for this slice or a later one.</summary>
-    public int FindFirstClaim(int slice)
+    /// <summary>Whether a node's fetch claim is among the <see cref="ValidClaims"/>.</summary>
+    public bool HasValidClaim(NodeId node)
+    {
+        foreach (var (claim, _) in _valid)
+            if (claim.Node == node)
+                return true;
+        return false;
+    }
+
+    /// <summary>Returns all fetch claims for a slice, whether or not they count.</summary>
+    public ReadOnlySpan<FetchClaim> GetClaims(int slice)
     {
         var low = 0;
         var high = Model.Claims.Length;
@@ -119,7 +130,9 @@ internal sealed class ModelReplicaCounter
             if (Model.Claims[middle].Slice < slice) low = middle + 1;
             else high = middle;
         }
-        return low;
+        var end = low;
+        while (end < Model.Claims.Length && Model.Claims[end].Slice == slice) end++;
+        return Model.Claims.AsSpan()[low..end];
     }
 
     /// <summary>
@@ -159,8 +172,7 @@ internal sealed class ModelReplicaCounter
                 if (IsLeaving(holder, slice)) Tally(holder, slice, stays: 0);
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
         }
-        return new ReplicaCounts(
-            _target, durable, recent, online, 0, stayingDurable, stayingRecent)
+        return new ReplicaCounts(_target, durable, recent, online, 0, stayingDurable, stayingRecent)
         { Correlated = correlated };
 
         void Tally(int holder, int slice, int stays)
@@ -274,16 +286,14 @@ internal sealed class ModelReplicaCounter
     private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)
     {
         _valid.Clear();
-        for (var i = FindFirstClaim(slice); i < Model.Claims.Length && Model.Claims[i].Slice == slice; i++)
+        foreach (var claim in GetClaims(slice))
         {
-            var claim = Model.Claims[i];
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
             var status = EvaluateClaim(claim, node, urgency);
             if (status == FetchClaimStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
-            else if (status is FetchClaimStatus.Stalled or FetchClaimStatus.Overdue
-                or FetchClaimStatus.Disproved)
+            else if (status is FetchClaimStatus.Stalled or FetchClaimStatus.Overdue or FetchClaimStatus.Disproved)
                 _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);

@@ -29,25 +29,18 @@ public enum ConnectionPaths
 /// both use relays and a relay is online, or they are already connected (known only for this node's own connections).
 /// The result is used for reports, never for planning. Create a new instance when the view changes.
 /// </summary>
-public sealed class NodeConnectivity
+/// <param name="view">The network.</param>
+/// <param name="records">The node records, for their IPv6 addresses.</param>
+/// <param name="peers">The nodes to which this node has a stream.</param>
+public sealed class NodeConnectivity(
+    SwarmView view, IEnumerable<KeyValuePair<NodeId, V1.Node>> records, IEnumerable<NodeId> peers)
 {
-    private readonly SwarmView _view;
-    private readonly SortedSet<NodeId> _ipv6, _peers;
-
-    /// <param name="view">The network.</param>
-    /// <param name="records">The node records, for their IPv6 addresses.</param>
-    /// <param name="peers">The nodes to which this node has a stream.</param>
-    public NodeConnectivity(
-        SwarmView view, IEnumerable<KeyValuePair<NodeId, V1.Node>> records, IEnumerable<NodeId> peers)
-    {
-        _view = view;
-        _ipv6 = [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
-        _peers = [.. peers];
-        HasRelay = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
-    }
+    private readonly SortedSet<NodeId> _ipv6 =
+        [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
+    private readonly SortedSet<NodeId> _peers = [.. peers];
 
     /// <summary>Whether any online member acts as a relay.</summary>
-    public bool HasRelay { get; }
+    public bool HasRelay { get; } = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
 
     /// <summary>Whether this node has a stream to any other.</summary>
     public bool HasPeers => _peers.Count > 0;
@@ -55,9 +48,9 @@ public sealed class NodeConnectivity
     /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
     public ConnectionPaths GetPaths(NodeId id)
     {
-        var paths = id == _view.Self ? ConnectionPaths.Self | ConnectionPaths.Outgoing
+        var paths = id == view.Self ? ConnectionPaths.Self | ConnectionPaths.Outgoing
             : _peers.Contains(id) ? ConnectionPaths.Peer : ConnectionPaths.None;
-        if (!_view.Nodes.TryGetValue(id, out var node)) return paths;
+        if (!view.Nodes.TryGetValue(id, out var node)) return paths;
         if (node.IsDialable) paths |= ConnectionPaths.Dialable;
         if (_ipv6.Contains(id)) paths |= ConnectionPaths.IPv6;
         if (node.UsesRelays && HasRelay) paths |= ConnectionPaths.Relayed;

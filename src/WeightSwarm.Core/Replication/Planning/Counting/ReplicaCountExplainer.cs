@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 
@@ -79,63 +78,34 @@ internal sealed class ReplicaCountExplainer(
 
     private void AddClaims(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts)
     {
-        var claims = tally.Model.Claims;
         var urgency = ReplicaDeficitCalculator.GetClass(count.Counts);
-        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        foreach (var claim in tally.GetClaims(slice))
         {
-            var node = nodes.Find(claims[i].Node);
-            var counts = IsValid(claims[i].Node);
-            var status = counts ? FetchClaimStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
+            var node = nodes.Find(claim.Node);
             // A holder's stale claim adds nothing to the verdict on its replica.
-            if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
-            if (!counts && status == FetchClaimStatus.Counted)
-                status = nodes.FindOccupiedConflict(node, out _) >= 0
-                    ? FetchClaimStatus.Duplicate : FetchClaimStatus.Probation;
-            verdicts.Add(
-                new ReplicaCountingExplanation(
-                    claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
+            if (node >= 0 && verdicts.Any(verdict => verdict.Node == claim.Node)) continue;
+            verdicts.Add(new ReplicaCountingExplanation(claim.Node, false, false, ExplainClaim(claim, node, urgency)));
         }
     }
 
-    private static bool HasVerdict(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts, NodeId node)
-    {
-        foreach (var verdict in verdicts)
-            if (verdict.Node == node)
-                return true;
-        return false;
-    }
-
-    private bool IsValid(NodeId author)
-    {
-        foreach (var (claim, _) in tally.ValidClaims)
-            if (claim.Node == author)
-                return true;
-        return false;
-    }
-
-    private string ExplainClaim(
-        FetchClaim claim, int node, FetchClaimStatus status, RepairUrgency urgency)
+    private string ExplainClaim(FetchClaim claim, int node, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
-        switch (status)
+        if (tally.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
+        var delays = nodes.Timings.GetFetchDelays(urgency);
+        return "download ignored: " + tally.EvaluateClaim(claim, node, urgency) switch
         {
-            case FetchClaimStatus.Counted: return $"in progress: {fetched}";
-            case FetchClaimStatus.NoRecord: return "download ignored: the node has not been seen recently";
-            case FetchClaimStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
-            case FetchClaimStatus.Stalled:
-                var limit = DurationFormatter.FormatCompact(nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs);
-                var none = claim.IsSuspect ? "no proven progress" : "no progress";
-                return $"download ignored: {fetched}, {none} for more than {limit}";
-            case FetchClaimStatus.Overdue:
-                var maxDuration = DurationFormatter.FormatCompact(nodes.Timings.GetFetchDelays(urgency).MaxFetchMs);
-                return $"download ignored: {fetched}, not finished within {maxDuration}";
-            case FetchClaimStatus.Disproved:
-                return $"download ignored: {fetched}, but the node could not prove that progress";
-            case FetchClaimStatus.Broken:
-                return "download ignored: the node announced earlier downloads and did not finish them";
-            case FetchClaimStatus.Probation: return "download ignored: " + DescribeProbation(node);
-            default:
-                return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
-        }
+            FetchClaimStatus.NoRecord => "the node has not been seen recently",
+            FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",
+            FetchClaimStatus.Stalled => $"{fetched}, {(claim.IsSuspect ? "no proven progress" : "no progress")} " +
+                $"for more than {DurationFormatter.FormatCompact(delays.ClaimTtlMs)}",
+            FetchClaimStatus.Overdue =>
+                $"{fetched}, not finished within {DurationFormatter.FormatCompact(delays.MaxFetchMs)}",
+            FetchClaimStatus.Disproved => $"{fetched}, but the node could not prove that progress",
+            FetchClaimStatus.Broken => "the node announced earlier downloads and did not finish them",
+            // A credible claim is left out only for its failure domain or for the limit on untrusted nodes.
+            FetchClaimStatus.Counted when nodes.FindOccupiedConflict(node, out _) < 0 => DescribeProbation(node),
+            _ => DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by),
+        };
     }
 }

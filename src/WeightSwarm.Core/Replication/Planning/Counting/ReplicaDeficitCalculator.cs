@@ -48,8 +48,7 @@ internal static class ReplicaDeficitCalculator
         return Math.Max(0, Math.Max(Math.Max(durable, recent), online));
     }
 
-    private static bool HasTooFewOnline(ReplicaCounts c) =>
-        c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
+    private static bool HasTooFewOnline(ReplicaCounts c) => c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 

@@ -1,7 +1,28 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>
+/// Whether a node that stores or is fetching a model slice counts towards the replication target, and whether it counts
+/// as online. <c>Reason</c> explains this to users.
+/// </summary>
+public sealed record ReplicaCountingExplanation(NodeId Node, bool Counted, bool Online, string Reason);
+
+/// <summary>The result of counting the replicas of one model slice.</summary>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="Durable">Replicas that count towards the target: online, or offline within the grace period.</param>
+/// <param name="Recent">Durable replicas seen within the timing profile's <c>RecentMs</c>.</param>
+/// <param name="Online">Durable replicas seen within the timing profile's <c>OnlineMs</c>.</param>
+/// <param name="Claims">Replicas being fetched.</param>
+/// <param name="Need">Number of additional replicas needed.</param>
+/// <param name="Urgency">How urgently they are needed.</param>
+/// <param name="Copies">An explanation for every holder and fetcher, ordered by node id.</param>
+public sealed record SliceReplicaCount(
+    int Target, int Durable, int Recent, int Online, int Claims, int Need, RepairUrgency Urgency,
+    ImmutableArray<ReplicaCountingExplanation> Copies);
 
 /// <summary>
 /// Counts the replicas of a model slice and explains which of them count. <para> Not every advertised replica is
@@ -11,17 +32,12 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <see cref="ReplicaDeficitCalculator"/> decides how many more replicas are needed. </para>
 /// <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
-public sealed class SliceReplicaCounter
+public sealed class SliceReplicaCounter(SwarmView view, Instant now)
 {
-    private readonly PlannerNodeTable _nodes;
     private ModelReplicaCounter? _tally;
 
-    /// <summary>Creates a replica counter for a snapshot of the network.</summary>
-    public SliceReplicaCounter(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
-
     /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
-    public SliceReplicaCount Count(ModelReplicationSnapshot model, int slice) =>
-        ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
+    public SliceReplicaCount Count(ModelReplicationSnapshot model, int slice) => ToCount(TallySlice(model, slice), []);
 
     /// <summary>
     /// Counts the replicas of one model slice and explains, in node id order, whether each node that stores or fetches
@@ -31,23 +47,22 @@ public sealed class SliceReplicaCounter
     {
         var tally = GetModelTally(model);
         var count = tally.Count(slice, withOwnClaim: true);
-        return ToCount(count, new ReplicaCountExplainer(_nodes, tally, slice, count).Write());
+        return ToCount(count, new ReplicaCountExplainer(Nodes, tally, slice, count).Write());
     }
 
-    internal PlannerNodeTable Nodes => _nodes;
+    internal PlannerNodeTable Nodes { get; } = new(view, now);
 
     internal SliceReplicaTally TallySlice(ModelReplicationSnapshot model, int slice) =>
         GetModelTally(model).Count(slice, withOwnClaim: true);
 
     private ModelReplicaCounter GetModelTally(ModelReplicationSnapshot model)
     {
-        if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelReplicaCounter(_nodes, model);
+        if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelReplicaCounter(Nodes, model);
         return _tally;
     }
 
     private static SliceReplicaCount ToCount(
-        SliceReplicaTally tally, ImmutableArray<ReplicaCountingExplanation> verdicts) =>
-        new(
+        SliceReplicaTally tally, ImmutableArray<ReplicaCountingExplanation> verdicts) => new(
         tally.Counts.Target, tally.Counts.Durable, tally.Counts.Recent, tally.Counts.Online, tally.Counts.Claims,
         tally.Need, tally.Urgency, verdicts);
 }

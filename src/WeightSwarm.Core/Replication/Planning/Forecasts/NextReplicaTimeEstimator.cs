@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -50,7 +51,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// <summary>Whether a node that could take a model slice is working through other fetches.</summary>
     private bool IsQueued(ModelReplicationSnapshot model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
         node.FreeBytes >= model.Entry.GetSliceBytes(slice) && node.Declines.FindMatchingRule(model.Entry) is null
-        && !model.Holders.Any(holder => holder.Node == node.Id && holder.Verified.Contains(slice)));
+        && !model.IsStoredOn(node.Id, slice));
 
     /// <summary>
     /// Lists the nodes that have recently started or advanced a fetch. "Recently" means within the shortest timeout

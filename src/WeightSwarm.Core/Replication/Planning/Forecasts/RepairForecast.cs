@@ -23,23 +23,14 @@ public sealed record ModelRepairForecast(
 /// are placed in rounds, starting with the model slices that have the fewest, and each uses up free space.
 /// Deterministic and not thread-safe.
 /// </summary>
-internal sealed class RepairForecast
+internal sealed class RepairForecast(PlannerNodeTable nodes)
 {
-    private readonly PlannerNodeTable _nodes;
-    private readonly SwarmView _view;
-    private readonly ReplicaPlacementPredictor _placement;
-
-    private RepairForecast(SwarmView view, Instant now)
-    {
-        _view = view;
-        _nodes = new PlannerNodeTable(view, now);
-        _placement = new ReplicaPlacementPredictor(_nodes);
-    }
+    private readonly ReplicaPlacementPredictor _placement = new(nodes);
 
     /// <summary>Returns the predicted state of every model after repair, in the order of the view's models.</summary>
     public static ImmutableArray<ModelRepairForecast> Compute(SwarmView view, Instant now) =>
         // Treat the local node like any other: it may be absent, and it may be a source.
-        new RepairForecast(view with { Self = default }, now).Run();
+        new RepairForecast(new PlannerNodeTable(view with { Self = default }, now)).Run();
 
     private sealed class SliceAwaitingReplicas(
         ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
@@ -55,11 +46,11 @@ internal sealed class RepairForecast
         public List<int> Placed { get; } = [];
     }
 
-    private sealed class ModelTotals(ModelReplicationSnapshot model, int slices)
+    private sealed class ModelTotals(ModelReplicationSnapshot model)
     {
         public ModelReplicationSnapshot Model => model;
-        public int[] Before { get; } = new int[slices];
-        public int[] After { get; } = new int[slices];
+        public int[] Before { get; } = new int[model.Entry.Slices];
+        public int[] After { get; } = new int[model.Entry.Slices];
         public long Copied { get; set; }
         public long Unplaced { get; set; }
     }
@@ -68,7 +59,7 @@ internal sealed class RepairForecast
     {
         var allTotals = new List<ModelTotals>();
         var needs = new List<(SliceAwaitingReplicas Want, ModelTotals Sum)>();
-        foreach (var model in _view.Watched) allTotals.Add(CollectNeeds(model, needs));
+        foreach (var model in nodes.View.Watched) allTotals.Add(CollectNeeds(model, needs));
         needs.Sort((a, b) => Compare(a.Want, b.Want));
         for (var level = 0; needs.Count > 0; level++)
         {
@@ -82,9 +73,9 @@ internal sealed class RepairForecast
 
     private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {
-        var tally = new ModelReplicaCounter(_nodes, model);
-        var totals = new ModelTotals(model, model.Entry.Slices);
-        var isAddition = _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
+        var tally = new ModelReplicaCounter(nodes, model);
+        var totals = new ModelTotals(model);
+        var isAddition = nodes.Now.UnixMs - model.AddedMs < nodes.Timings.CuratorSettleMs;
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
             var count = tally.Count(slice, withOwnClaim: true);
@@ -103,10 +94,10 @@ internal sealed class RepairForecast
         need.Tally.Count(need.Slice, withOwnClaim: true);
         foreach (var node in need.Placed)
         {
-            _nodes.MarkHolding(node);
-            _nodes.MarkOccupied(node);
+            nodes.MarkHolding(node);
+            nodes.MarkOccupied(node);
         }
-        var places = need.Tally.ProbationLeft - need.Placed.Count(node => _nodes.OnProbation[node]);
+        var places = need.Tally.ProbationLeft - need.Placed.Count(node => nodes.OnProbation[node]);
         var found = _placement.FindFirst(need.Tally.Model.Entry, need.Slice, need.Bytes, withProbation: places > 0);
         need.Copies++;
         if (found < 0)
@@ -117,14 +108,14 @@ internal sealed class RepairForecast
         }
         need.Placed.Add(found);
         need.Remaining--;
-        _nodes.FreeBytes[found] -= need.Bytes;
+        nodes.FreeBytes[found] -= need.Bytes;
         totals.After[need.Slice]++;
         totals.Copied += need.Bytes;
     }
 
     private ModelRepairForecast ToForecast(ModelTotals totals)
     {
-        var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(_view.Policy));
+        var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(nodes.View.Policy));
         var before = totals.Before.DefaultIfEmpty().Min();
         return new ModelRepairForecast(
             entry, target, before, totals.After.DefaultIfEmpty().Min(), HealthReport.GetRisk(before, target),

@@ -90,8 +90,8 @@ internal sealed class LocationReplicaCounts
         if (node < 0) return ExceededLocationLimits.None;
         var country = GetCount(_countries[node]) >= _maxInCountry;
         var system = GetCount(_systems[node]) >= _maxInSystem;
-        return system ? country ? ExceededLocationLimits.Both : ExceededLocationLimits.AutonomousSystem : country
-            ? ExceededLocationLimits.Country : ExceededLocationLimits.None;
+        if (system) return country ? ExceededLocationLimits.Both : ExceededLocationLimits.AutonomousSystem;
+        return country ? ExceededLocationLimits.Country : ExceededLocationLimits.None;
     }
 
     /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>

@@ -42,8 +42,7 @@ internal static class FetchCancellationRule
     /// <summary>
     /// Returns a reason to cancel if this node's failure domain already has a replica or a higher-ranked fetch.
     /// </summary>
-    private static string? FindDomainConflict(
-        PlannerNodeTable nodes, ModelReplicaCounter tally, FetchClaim claim)
+    private static string? FindDomainConflict(PlannerNodeTable nodes, ModelReplicaCounter tally, FetchClaim claim)
     {
         if (nodes.Self < 0) return null;
         foreach (var domain in nodes.Domains[nodes.Self])
@@ -59,13 +58,11 @@ internal static class FetchCancellationRule
     }
 
     /// <summary>Returns this node's announcement that it is fetching a model slice, as peers will see it.</summary>
-    public static FetchClaim GetOwnClaim(
-        PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
+    public static FetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
-        var claims = tally.Model.Claims;
-        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
-            if (claims[i].Node == nodes.View.Self)
-                return claims[i];
+        foreach (var claim in tally.GetClaims(slice))
+            if (claim.Node == nodes.View.Self)
+                return claim;
         return new FetchClaim(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
     }
 }

@@ -20,13 +20,13 @@ internal sealed class HolderRetentionRanking
     private readonly SortedSet<NodeId> _whole = [];
     private readonly int _keepers;
 
-    private sealed record Holder(ModelSlicesOnNode Holding, NetworkMemberSnapshot Node, int Slices, ulong Score);
+    private sealed record RankedNode(ModelSlicesOnNode Holding, NetworkMemberSnapshot Node, int Slices, ulong Score);
 
     public HolderRetentionRanking(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
         var target = model.GetTarget(view.Policy);
         var domains = new SortedSet<string>(StringComparer.Ordinal);
-        List<Holder> others = [];
+        List<RankedNode> others = [];
         var onProbation = 0;
         foreach (var holder in Sort(view, model, now))
         {
@@ -45,7 +45,7 @@ internal sealed class HolderRetentionRanking
         var duplicates = others.Where(holder => !TryOccupy(holder)).ToList();
         _order.AddRange(others.Except(duplicates).Concat(duplicates).Select(holder => holder.Node.Id));
 
-        bool TryOccupy(Holder holder)
+        bool TryOccupy(RankedNode holder)
         {
             var own = view.Policy.Domains == FailureDomainRule.Subnet ? FailureDomains.FromNode(holder.Node) : [];
             if (own.Any(domains.Contains)) return false;
@@ -63,14 +63,14 @@ internal sealed class HolderRetentionRanking
     /// <summary>Returns a node's zero-based rank. Nodes whose replicas do not count share the last rank.</summary>
     public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
 
-    private static IEnumerable<Holder> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    private static IEnumerable<RankedNode> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
         var digest = PlacementOrder.ComputeDigest(view.EpochSalt, model.Entry);
-        List<Holder> holders = [];
+        List<RankedNode> holders = [];
         foreach (var holding in model.Holders)
             if (view.Nodes.TryGetValue(holding.Node, out var node) && !holding.Verified.IsEmpty && !node.Draining
                 && (node.Id == view.Self || node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs))
-                holders.Add(new Holder(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
+                holders.Add(new RankedNode(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));
         // An owner's own files are never trimmed, so no other holder should wait for that.
@@ -78,7 +78,7 @@ internal sealed class HolderRetentionRanking
             .ThenBy(h => h.Node.Id);
     }
 
-    private static bool MayKeepAll(Holder holder, SwarmView view, ModelReplicationSnapshot model)
+    private static bool MayKeepAll(RankedNode holder, SwarmView view, ModelReplicationSnapshot model)
     {
         if (!holder.Holding.Releasing.IsEmpty) return false;
         if (holder.Slices == model.Entry.Slices) return true;

@@ -10,28 +10,20 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// a model's slices together. Nodes already fetching the model rank first, then those with space to complete it. Ties
 /// go to the node that stores more of the model, then by rendezvous score. Valid for one planner pass.
 /// </summary>
-internal sealed class PlacementOrder
+internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
 {
     private const int TierShift = 61, SlicesShift = 48, MaxSlices = (1 << (TierShift - SlicesShift)) - 1;
 
-    private readonly PlannerNodeTable _nodes;
-    private readonly long _modelBytes;
+    private readonly long _modelBytes = NodeModelProgress.GetBytes(model, Enumerable.Range(0, model.Slices));
 
     private enum NodePreferenceTier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
 
-    public PlacementOrder(PlannerNodeTable nodes, Entry model)
-    {
-        _nodes = nodes;
-        _modelBytes = NodeModelProgress.GetBytes(model, Enumerable.Range(0, model.Slices));
-        Digest = ComputeDigest(nodes.View.EpochSalt, model);
-        Shares = nodes.View.Find(model.ModelId) is { } seen ? NodeModelProgress.Collect(nodes, seen) : [];
-    }
-
     /// <summary>The result of <see cref="ComputeDigest"/> for this model.</summary>
-    public ulong Digest { get; }
+    public ulong Digest { get; } = ComputeDigest(nodes.View.EpochSalt, model);
 
     /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
-    public SortedList<int, NodeModelProgress> Shares { get; }
+    public SortedList<int, NodeModelProgress> Shares { get; } =
+        nodes.View.Find(model.ModelId) is { } seen ? NodeModelProgress.Collect(nodes, seen) : [];
 
     /// <summary>
     /// Returns the order digest that ranks nodes for a whole model. It is that of the first slice group, so that for a
@@ -45,10 +37,10 @@ internal sealed class PlacementOrder
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
-        Shares.TryGetValue(node, out var share) && share.IdleMs <= _nodes.Timings.U2.ClaimTtlMs;
+        Shares.TryGetValue(node, out var share) && share.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
 
     /// <summary>Whether a node's published free space is enough for what it lacks of the model.</summary>
-    public bool CanFinish(int node) => _nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
+    public bool CanFinish(int node) => nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
 
     /// <summary>Returns the sort key of the node with this index; lower is better.</summary>
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
@@ -58,12 +50,12 @@ internal sealed class PlacementOrder
     /// on the node. Nodes learn of fetches at different times, and must agree on this order regardless.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
-        node, IsWorking(node) && NodeModelProgress.MayFit(_modelBytes - Shares[node].Bytes, _nodes.FreeBytes[node]));
+        node, IsWorking(node) && NodeModelProgress.MayFit(_modelBytes - Shares[node].Bytes, nodes.FreeBytes[node]));
 
     private ulong GetKey(int node, bool isWorking)
     {
-        var score = RendezvousHashing.ComputeScore(Digest, _nodes.Digests[node], _nodes.Weights[node]);
-        var freeBytes = _nodes.FreeBytes[node];
+        var score = RendezvousHashing.ComputeScore(Digest, nodes.Digests[node], nodes.Weights[node]);
+        var freeBytes = nodes.FreeBytes[node];
         if (!Shares.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
         var tier = isWorking ? NodePreferenceTier.Working : CanFinish(node)
             ? NodePreferenceTier.CanFinish : NodePreferenceTier.HoldsSome;

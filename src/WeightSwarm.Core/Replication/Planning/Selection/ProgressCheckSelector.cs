@@ -5,6 +5,12 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
+/// A peer's fetch claim for which this node requests proof of progress, because it would be among the first to take
+/// over. <c>TtlMs</c> is how long the claim counts as a replica in progress if it does not advance.
+/// </summary>
+internal sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);
+
+/// <summary>
 /// Selects which other nodes must prove progress on the fetches they have announced. Only the first
 /// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
 /// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
@@ -28,15 +34,12 @@ internal sealed class ProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlace
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
     {
-        var claims = tally.Model.Claims;
-        if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
-        var ttl =
-            nodes.Timings.GetFetchDelays(ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Recent))
-            .ClaimTtlMs;
+        if (count.NeedBeforeClaims == 0) return;
+        var urgency = ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Recent);
+        var ttl = nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs;
         bool? isNext = null;
-        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        foreach (var claim in tally.GetClaims(slice))
         {
-            var claim = claims[i];
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
             if (claim.IsSuspect || IsDue(claim, tally, ttl) && (isNext ??= mayTake() && IsNext(tally, slice, count)))
@@ -44,14 +47,8 @@ internal sealed class ProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlace
         }
     }
 
-    private bool IsDue(FetchClaim claim, ModelReplicaCounter tally, long ttlMs)
-    {
-        if (nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
-        foreach (var (valid, _) in tally.ValidClaims)
-            if (valid.Node == claim.Node)
-                return true;
-        return false;
-    }
+    private bool IsDue(FetchClaim claim, ModelReplicaCounter tally, long ttlMs) =>
+        nodes.Now.MonotonicMs - claim.StartedMs >= ttlMs / 2 && tally.HasValidClaim(claim.Node);
 
     private bool IsNext(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
     {

@@ -11,20 +11,12 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// before new, untrusted ones. Next, it prefers nodes subscribed to the model's catalogue shard, and then nodes in
 /// locations with few replicas (<see cref="LocationReplicaCounts"/>).
 /// </summary>
-internal sealed class ReplicaPlacementPredictor
+internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
 {
-    private readonly PlannerNodeTable _nodes;
-    private readonly int[] _candidates;
-    private readonly ulong[] _keys;
+    private readonly int[] _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
+    private readonly ulong[] _keys = new ulong[nodes.Count];
     private (Hash256 Model, int Slice)? _last;
     private int _bucket = CatalogueShard.None;
-
-    public ReplicaPlacementPredictor(PlannerNodeTable nodes)
-    {
-        _nodes = nodes;
-        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
-        _keys = new ulong[_candidates.Length];
-    }
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
     public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
@@ -34,10 +26,10 @@ internal sealed class ReplicaPlacementPredictor
         for (var i = 0; i < _candidates.Length; i++)
         {
             var node = _candidates[i];
-            if (_nodes.FreeBytes[node] < bytes || _nodes.IsHolding(node)) continue;
-            if (_nodes.OnProbation[node] && !withProbation) continue;
+            if (nodes.FreeBytes[node] < bytes || nodes.IsHolding(node)) continue;
+            if (nodes.OnProbation[node] && !withProbation) continue;
             if (best >= 0 && !IsBefore(i, best)) continue;
-            if (_nodes.FindOccupiedConflict(node, out _) < 0 && !_nodes.Declines.IsDeclined(node, model)) best = i;
+            if (nodes.FindOccupiedConflict(node, out _) < 0 && !nodes.Declines.IsDeclined(node, model)) best = i;
         }
         return best < 0 ? -1 : _candidates[best];
     }
@@ -47,10 +39,8 @@ internal sealed class ReplicaPlacementPredictor
     private (bool, bool, ExceededLocationLimits, ulong) GetSortKey(int candidate)
     {
         var node = _candidates[candidate];
-        return (
-            _nodes.OnProbation[node], !_nodes.FollowsBucket(node, _bucket), _nodes.Locations?.GetCrowding(node)
-            ?? ExceededLocationLimits.None,
-            _keys[candidate]);
+        var crowding = nodes.Locations?.GetCrowding(node) ?? ExceededLocationLimits.None;
+        return (nodes.OnProbation[node], !nodes.FollowsBucket(node, _bucket), crowding, _keys[candidate]);
     }
 
     private void SelectModel(Entry model, int slice)
@@ -59,8 +49,8 @@ internal sealed class ReplicaPlacementPredictor
         var isSameCopy = _last is { } last && last.Model == model.ModelId && last.Slice < slice;
         _last = (model.ModelId, slice);
         if (isSameCopy) return;
-        _bucket = _nodes.GetBucket(model);
-        var order = new PlacementOrder(_nodes, model);
+        _bucket = nodes.GetBucket(model);
+        var order = new PlacementOrder(nodes, model);
         for (var i = 0; i < _candidates.Length; i++) _keys[i] = order.GetKey(_candidates[i]);
     }
 }

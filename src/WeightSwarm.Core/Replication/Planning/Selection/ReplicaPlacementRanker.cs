@@ -37,9 +37,7 @@ internal sealed class ReplicaPlacementRanker
         _nodes = nodes;
         // Never wait for the turn of nodes on probation, which cost nothing to create by the thousand, or of nodes that
         // claim without fetching.
-        _candidates = Enumerable.Range(0, nodes.Count)
-            .Where(n => n != nodes.Self && IsCandidate(n))
-            .ToArray();
+        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => n != nodes.Self && IsCandidate(n))];
         _keys = new ulong[_candidates.Length];
         _eligible = new bool[_candidates.Length];
         _requested = new Int128[_candidates.Length];

@@ -16,26 +16,19 @@ public sealed record PlacementFailure(string Text, bool LacksPath, bool SharesDo
 /// Finds model slices that need replicas but that no node can store, and explains why. Unlike in the planner's ranking,
 /// even a newly joined node is a candidate. Create a new instance for each query. Not thread-safe.
 /// </summary>
-public sealed class UnplaceableSliceFinder
+/// <remarks>By default, connectivity is derived from the network view alone.</remarks>
+public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConnectivity? connectivity = null)
 {
     private const int MaxReasons = 4;
+    private readonly SliceReplicaCounter _counter = new(view, now);
+    private readonly NodeConnectivity _connectivity = connectivity ?? new NodeConnectivity(view, [], []);
 
-    private readonly SliceReplicaCounter _counter;
-    private readonly PlannerNodeTable _nodes;
-    private readonly NodeConnectivity _connectivity;
-
-    /// <summary>Creates a finder. By default, connectivity is derived from the network view alone.</summary>
-    public UnplaceableSliceFinder(SwarmView view, Instant now, NodeConnectivity? connectivity = null)
-    {
-        _connectivity = connectivity ?? new NodeConnectivity(view, [], []);
-        _counter = new SliceReplicaCounter(view, now);
-        _nodes = _counter.Nodes;
-    }
+    private PlannerNodeTable Nodes => _counter.Nodes;
 
     /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
-        foreach (var run in UniformSliceRange.Split(model, _nodes.View))
+        foreach (var run in UniformSliceRange.Split(model, Nodes.View))
             if (Find(model, run.First) is { } why)
                 return why;
         return null;
@@ -49,19 +42,16 @@ public sealed class UnplaceableSliceFinder
     public PlacementFailure? Find(ModelReplicationSnapshot model, int slice)
     {
         var tally = _counter.TallySlice(model, slice);
-        var hasSource = tally.Sources > 0 || (_nodes.Self >= 0 && _nodes.IsHolding(_nodes.Self));
-        var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(_nodes.View.Policy);
+        var hasSource = tally.Sources > 0 || (Nodes.Self >= 0 && Nodes.IsHolding(Nodes.Self));
+        var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(Nodes.View.Policy);
         if (tally.Need == 0 && !awaitsFetch || !hasSource) return null;
-        var obstacles = new ObstacleCounts(_connectivity, GetSourcePaths(model, slice));
+        var obstacles = new IneligibleNodeCounts(_connectivity, GetSourcePaths(model, slice));
         foreach (var claim in model.Claims)
-            if (claim.Slice == slice && _nodes.Find(claim.Node) is >= 0 and var claimant && _nodes.IsHolding(claimant)
+            if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && Nodes.IsHolding(claimant)
                 && !IsProgressing(claim))
                 obstacles.TryRecordNoPath(claim.Node);
         if (tally.Need == 0 && !obstacles.LacksPath) return null;
-        var bytes = model.Entry.GetSliceBytes(slice);
-        for (var node = 0; node < _nodes.Count; node++)
-            if (!_nodes.IsHolding(node) && !obstacles.TryRecord(_nodes, node, model.Entry, bytes))
-                return null;
+        if (HasCandidate(model.Entry, slice, obstacles)) return null;
         return new PlacementFailure(obstacles.Describe(), obstacles.LacksPath, obstacles.SharesDomain);
     }
 
@@ -69,10 +59,14 @@ public sealed class UnplaceableSliceFinder
     public bool HasCandidate(ModelReplicationSnapshot model, int slice)
     {
         _counter.TallySlice(model, slice);
-        var obstacles = new ObstacleCounts(_connectivity, GetSourcePaths(model, slice));
-        for (var node = 0; node < _nodes.Count; node++)
-            if (!_nodes.IsHolding(node)
-                && !obstacles.TryRecord(_nodes, node, model.Entry, model.Entry.GetSliceBytes(slice)))
+        return HasCandidate(model.Entry, slice, new(_connectivity, GetSourcePaths(model, slice)));
+    }
+
+    private bool HasCandidate(Entry model, int slice, IneligibleNodeCounts obstacles)
+    {
+        var bytes = model.GetSliceBytes(slice);
+        for (var node = 0; node < Nodes.Count; node++)
+            if (!Nodes.IsHolding(node) && !obstacles.TryRecord(Nodes, node, model, bytes))
                 return true;
         return false;
     }
@@ -88,7 +82,7 @@ public sealed class UnplaceableSliceFinder
             if (!holder.Verified.Contains(slice) && !holder.Trash.Contains(slice)) continue;
             var paths = _connectivity.GetPaths(holder.Node);
             all |= paths;
-            if (_nodes.Find(holder.Node) is >= 0 and var node && _nodes.AbsentMs[node] == 0) online |= paths;
+            if (Nodes.Find(holder.Node) is >= 0 and var node && Nodes.AbsentMs[node] == 0) online |= paths;
         }
         return online == ConnectionPaths.None ? all : online;
     }
@@ -98,10 +92,10 @@ public sealed class UnplaceableSliceFinder
     /// this node does not know about.
     /// </summary>
     private bool IsProgressing(FetchClaim claim) => claim.ProgressAtMs > claim.StartedMs
-        && _nodes.Now.MonotonicMs - claim.ProgressAtMs < _nodes.Timings.ProbeMs * _nodes.Timings.ProbeMisses;
+        && Nodes.Now.MonotonicMs - claim.ProgressAtMs < Nodes.Timings.ProbeMs * Nodes.Timings.ProbeMisses;
 
     /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>
-    private sealed class ObstacleCounts(NodeConnectivity connectivity, ConnectionPaths sources)
+    private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectionPaths sources)
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
         private int _total, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
