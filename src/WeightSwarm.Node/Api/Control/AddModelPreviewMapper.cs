@@ -20,40 +20,33 @@ internal static class AddModelPreviewMapper
         return reply;
     }
 
-    public static PreviewInfo Map(HuggingFaceAddPlan plan)
+    public static PreviewInfo Map(HuggingFaceAddPlan plan) => new()
     {
-        var model = plan.Model;
-        var info = new PreviewInfo
-        {
-            Path = plan.Choice.Hub.GetPageUrl($"{model.Name}/tree/{model.Commit}"),
-            Name = model.Name,
-            Revision = plan.Revision,
-            Licence = plan.Licence,
-            Files = (uint)model.Files.Length,
-            Bytes = (ulong)model.Bytes,
-            Alike = plan.Known is { } known ? $"{known.Model}@{known.Revision}" : "",
-        };
-        info.Largest.AddRange(model.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
-            .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes }));
-        info.Notes.AddRange(plan.Notes);
-        return info;
-    }
+        Path = plan.Choice.Hub.GetPageUrl($"{plan.Model.Name}/tree/{plan.Model.Commit}"),
+        Name = plan.Model.Name,
+        Revision = plan.Revision,
+        Licence = plan.Licence,
+        Files = (uint)plan.Model.Files.Length,
+        Bytes = (ulong)plan.Model.Bytes,
+        Alike = plan.Known is { } known ? $"{known.Model}@{known.Revision}" : "",
+        Largest = { MapLargest(plan.Model.Files.Select(file => (file.Path, file.Bytes))) },
+        Notes = { plan.Notes },
+    };
 
-    public static PreviewInfo Map(TorrentAddPlan plan)
+    public static PreviewInfo Map(TorrentAddPlan plan) => new()
     {
-        var info = new PreviewInfo
-        {
-            Path = plan.Magnet,
-            Name = plan.Name.ToString(),
-            Licence = plan.Licence,
-            Files = (uint)plan.Files.Length,
-            Bytes = (ulong)plan.Bytes,
-            Alike = plan.Preserved is { } known ? $"{known.Model}@{known.Revision}" : "",
-        };
-        info.Largest.AddRange(plan.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
-            .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes }));
-        return info;
-    }
+        Path = plan.Magnet,
+        Name = plan.Name.ToString(),
+        Licence = plan.Licence,
+        Files = (uint)plan.Files.Length,
+        Bytes = (ulong)plan.Bytes,
+        Alike = plan.Preserved is { } known ? $"{known.Model}@{known.Revision}" : "",
+        Largest = { MapLargest(plan.Files.Select(file => (file.Path, file.Bytes))) },
+    };
+
+    private static IEnumerable<PreviewFile> MapLargest(IEnumerable<(string Path, long Bytes)> files) =>
+        files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
+            .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes });
 
     private static PreviewInfo Map(AddModelPreview preview)
     {
@@ -81,8 +74,7 @@ internal static class AddModelPreviewMapper
         info.Licence = plan.Licence;
         info.Files = (uint)plan.Scan.Files.Length;
         info.Bytes = (ulong)plan.Scan.Bytes;
-        info.Largest.AddRange(plan.Scan.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
-            .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes }));
+        info.Largest.AddRange(MapLargest(plan.Scan.Files.Select(file => (file.Path, file.Bytes))));
         info.Notes.AddRange(ExcludedFileNotes.Format(plan.Scan.SkippedPaths));
         info.Notes.AddRange(plan.Notes);
         info.LeftOut.AddRange(plan.Scan.SkippedPaths.Take(MaxLeftOut).Select(item => new LeftOutInfo

@@ -11,7 +11,6 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Streams the progress and result of an <c>add</c> command to a control client.</summary>
 internal static class AddModelProgressStream
 {
-    /// <summary>Adds a model, reporting its progress and current phase.</summary>
     public delegate Task<AddModelResult> AddModelOperation(IProgress<FileHashProgress> progress, Action<string> phase);
 
     public static async Task RunAsync(
@@ -20,7 +19,7 @@ internal static class AddModelProgressStream
     {
         var phase = "scanning";
         var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
-        var progress = new InlineProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
+        var progress = new InlineHashProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
         var outcome = await work(progress, next => phase = next);
         var result = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });
@@ -33,9 +32,4 @@ internal static class AddModelProgressStream
         BytesDone = (ulong)p.Bytes,
         BytesTotal = (ulong)p.TotalBytes,
     };
-
-    private sealed class InlineProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
-    {
-        public void Report(FileHashProgress value) => report(value);
-    }
 }

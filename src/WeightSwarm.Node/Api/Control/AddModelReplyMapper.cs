@@ -24,7 +24,8 @@ internal static class AddModelReplyMapper
     {
         var entry = outcome.Entry;
         var others = ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count;
-        var result = new AddResult
+        var related = (outcome.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
+        return new AddResult
         {
             Model = ModelReplyMapper.Map(core, entry),
             Existing = outcome.Existing,
@@ -33,10 +34,8 @@ internal static class AddModelReplyMapper
             Holders = (uint)others + 1,
             Facts = outcome.Inspection is { } read
                 ? ModelMetadataReplyMapper.Map(read) : ModelMetadataReplyMapper.Map(entry, outcome.Paths),
+            Notes = { outcome.Notes },
+            Needed = { new ModelDependencyMapper(core, fetching, now, related).Map(related) },
         };
-        result.Notes.AddRange(outcome.Notes);
-        var related = (outcome.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
-        result.Needed.AddRange(new ModelDependencyMapper(core, fetching, now, related).Map(related));
-        return result;
     }
 }

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Google.Protobuf;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 using Entry = WeightSwarm.Core.Content.Models.Entry;
@@ -82,21 +83,10 @@ internal static class CommitProofMapper
             bytesLeft -= file.File.Bytes;
             if (bytesLeft < 0) yield break;
             // An empty file may not exist on disk.
-            var bytes = file.File.Bytes == 0 ? [] : Read(getPath(file.File));
+            var bytes = file.File.Bytes == 0 ? []
+                : getPath(file.File) is { } path ? BoundedFileReader.TryRead(path, MaxFileBytes) : null;
             if (bytes is not null && ToStoredObject("blob", bytes) is var blob && blob.Id == file.Id)
                 yield return blob;
-        }
-    }
-
-    private static byte[]? Read(string? path)
-    {
-        try
-        {
-            return path is null ? null : File.ReadAllBytes(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
         }
     }
 

@@ -13,15 +13,13 @@ internal sealed class ConfigCommandHandler(
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
 
-    public Task<SettingsReply> ShowAsync() => Task.FromResult(BuildReply());
-
     public async Task<SettingsReply> ReloadAsync(CancellationToken cancellation)
     {
         if (settings.Reload()) await bandwidth.ApplyAsync(cancellation);
-        return BuildReply();
+        return Show();
     }
 
-    private SettingsReply BuildReply()
+    public SettingsReply Show()
     {
         var reply = SettingMapper.Map(settings.Latest);
         reply.ReadMs = (ulong)settings.ReadMs;

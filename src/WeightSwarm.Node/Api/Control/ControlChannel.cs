@@ -25,22 +25,20 @@ public static class ControlChannel
         // The host name is sent to the daemon, which ignores it.
         GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
-            HttpHandler = CreateHandler(connect),
+            // Commands start faster without the HTTP features that a local socket does not need.
+            HttpHandler = new SocketsHttpHandler
+            {
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+                ActivityHeadersPropagator = null,
+                EnableMultipleHttp2Connections = true,
+                ConnectCallback = (_, cancellation) => connect(cancellation),
+            },
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MaxReplyBytes,
             CompressionProviders = [],
         });
-
-    /// <summary>Disables the HTTP features that a local socket does not need, so that commands start faster.</summary>
-    private static SocketsHttpHandler CreateHandler(Func<CancellationToken, ValueTask<Stream>> connect) => new()
-    {
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = true,
-        ConnectCallback = (_, cancellation) => connect(cancellation),
-    };
 
     private static async ValueTask<Stream> ConnectAsync(
         UnixDomainSocketEndPoint endPoint, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
@@ -34,4 +35,19 @@ internal sealed class ControlServer(StateFolder state, ControlService service, S
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcServiceBinding>();
 
     protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
+}
+
+/// <summary>
+/// Enables control API commands once the services that they use are running, and closes the control socket before those
+/// stop. The socket opens earlier, so that clients can see the progress of a slow start.
+/// </summary>
+internal sealed class ControlApiStartupGate(StartupProgress startup, ControlServer server) : IHostedService
+{
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        startup.SetReady();
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => server.StopAsync(cancellationToken);
 }

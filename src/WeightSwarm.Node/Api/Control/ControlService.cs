@@ -9,19 +9,18 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ControlService(
     StatusHandler status, NetworkCommandHandler network, DonatedSpaceHandler donations, ModelCommandHandler models,
     ModelDownloadHandler downloads, RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health,
-    ReplicationPlanHandler planning, WhatIfPlanHandler whatIf, CuratorCommandHandler curation,
-    DeclineRuleHandler declining, StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits,
-    ConfigCommandHandler settings, NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing,
-    NotificationCommandHandler notifying, PingHandler ping, DashboardCommandHandler web, FindModelHandler finding,
-    LocateModelFilesHandler locating, LeaveNetworkHandler leaving, SingleCopyAcknowledgement singleCopy,
-    CatalogueSubmissionHandler offers)
+    ReplicationPlanHandler planning, CuratorCommandHandler curation, DeclineRuleHandler declining,
+    StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits, ConfigCommandHandler settings,
+    NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing, DashboardCommandHandler web,
+    NotificationCommandHandler notifying, FindModelHandler finding, LocateModelFilesHandler locating,
+    LeaveNetworkHandler leaving, SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
         status.StatusAsync(context.CancellationToken);
 
     public override Task<PingReply> Ping(PingRequest request, ServerCallContext context) =>
-        ping.PingAsync(context.CancellationToken);
+        status.PingAsync(context.CancellationToken);
 
     public override Task<PeersReply> Peers(PeersRequest request, ServerCallContext context) =>
         status.PeersAsync(context.CancellationToken);
@@ -97,7 +96,8 @@ internal sealed class ControlService(
         AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
         adopting.AdoptAsync(request, GetCaller(context), responseStream, context.CancellationToken);
 
-    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => downloads.ListAsync();
+    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) =>
+        Task.FromResult(downloads.List());
 
     public override Task<JobsReply> CancelJob(CancelJobRequest request, ServerCallContext context) =>
         downloads.CancelAsync(request);
@@ -137,7 +137,7 @@ internal sealed class ControlService(
         planning.WhyAsync(request, context.CancellationToken);
 
     public override Task<WhatIfReply> WhatIf(WhatIfRequest request, ServerCallContext context) =>
-        whatIf.WhatIfAsync(request, context.CancellationToken);
+        planning.WhatIfAsync(request, context.CancellationToken);
 
     public override Task<CuratorsReply> ListCurators(ListCuratorsRequest request, ServerCallContext context) =>
         curation.ListCuratorsAsync(context.CancellationToken);
@@ -179,7 +179,7 @@ internal sealed class ControlService(
         limits.ClearLimitsAsync(request, context.CancellationToken);
 
     public override Task<SettingsReply> ShowSettings(ShowSettingsRequest request, ServerCallContext context) =>
-        settings.ShowAsync();
+        Task.FromResult(settings.Show());
 
     public override Task<SettingsReply> ReloadSettings(ReloadSettingsRequest request, ServerCallContext context) =>
         settings.ReloadAsync(context.CancellationToken);

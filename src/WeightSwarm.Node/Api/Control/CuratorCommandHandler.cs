@@ -55,25 +55,16 @@ internal sealed class CuratorCommandHandler(
     {
         var entry = await inbox.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
-        return new WithdrawReply
-        {
-            Name = withdrawn.Model,
-            Revision = withdrawn.Revision,
-            Others = (uint)others,
-        };
+        return new WithdrawReply { Name = withdrawn.Model, Revision = withdrawn.Revision, Others = (uint)others };
     }
 
     private Task<CuratorsReply> BuildCuratorsReplyAsync(
         CuratorRemovalResult removal, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core =>
+        inbox.QueryNetworkAsync(core => new CuratorsReply
         {
-            var reply = new CuratorsReply
-            {
-                TakenOver = (uint)removal.TakenOver,
-                Dropped = (uint)removal.Dropped,
-            };
-            reply.Curators.AddRange(CuratorReplyMapper.ListCurators(core, network.IsFounder, clock.Now));
-            return reply;
+            TakenOver = (uint)removal.TakenOver,
+            Dropped = (uint)removal.Dropped,
+            Curators = { CuratorReplyMapper.ListCurators(core, network.IsFounder, clock.Now) },
         }, cancellation);
 
     public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
@@ -12,7 +13,7 @@ internal static class CuratorReplyMapper
     /// <summary>Lists the founder, then the other curators in the order of the network rules.</summary>
     public static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
-        var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
+        var founder = new NodeId(core.Network.Hash);
         var own = core.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
         yield return new CuratorInfo
         {
@@ -51,8 +52,7 @@ internal static class CuratorReplyMapper
                     ? proposal with
                     {
                         ProposedMs = own.OfferedMs,
-                        RejectionReason = proposal.RejectionReason
-                        ?? own.RejectionReason
+                        RejectionReason = proposal.RejectionReason ?? own.RejectionReason,
                     }
                     : proposal,
                 core.Self);
@@ -65,27 +65,21 @@ internal static class CuratorReplyMapper
         }
     }
 
-    private static ProposalInfo MapProposal(
-        Core.Content.Models.CatalogueProposal proposal, Core.Common.Identity.NodeId self)
+    private static ProposalInfo MapProposal(CatalogueProposal proposal, NodeId self) => new()
     {
-        var entry = proposal.Entry;
-        var info = new ProposalInfo
-        {
-            Name = entry.Model,
-            Revision = entry.Revision,
-            InfoHashV2 = entry.ModelId.ToString(),
-            Bytes = (ulong)entry.Bytes,
-            Files = (uint)entry.Files,
-            Licence = entry.Licence,
-            Copies = (uint)entry.Copies,
-            Origin = entry.Origin,
-            Proposer = proposal.Proposer.ToString(),
-            Own = proposal.Proposer == self,
-            ProposedMs = (ulong)proposal.ProposedMs,
-            Note = proposal.Note,
-            Refusal = proposal.RejectionReason ?? "",
-        };
-        if (entry.WeightMetadata is { } facts) info.Hazards.AddRange(facts.Hazards);
-        return info;
-    }
+        Name = proposal.Entry.Model,
+        Revision = proposal.Entry.Revision,
+        InfoHashV2 = proposal.Entry.ModelId.ToString(),
+        Bytes = (ulong)proposal.Entry.Bytes,
+        Files = (uint)proposal.Entry.Files,
+        Licence = proposal.Entry.Licence,
+        Copies = (uint)proposal.Entry.Copies,
+        Origin = proposal.Entry.Origin,
+        Proposer = proposal.Proposer.ToString(),
+        Own = proposal.Proposer == self,
+        ProposedMs = (ulong)proposal.ProposedMs,
+        Note = proposal.Note,
+        Refusal = proposal.RejectionReason ?? "",
+        Hazards = { proposal.Entry.WeightMetadata?.Hazards ?? [] },
+    };
 }

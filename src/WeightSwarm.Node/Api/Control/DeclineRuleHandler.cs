@@ -63,25 +63,21 @@ internal sealed class DeclineRuleHandler(SwarmCoreWorkQueue inbox, ModelDeclineR
             Words = stored.Rule.Describe(),
         };
         var ruleSet = new ModelDeclineRuleSet([stored.Rule]);
-        foreach (var view in core is null ? [] : ModelLookup.GetModels(core.Snapshot))
+        foreach (var view in core?.Snapshot.View?.Models ?? [])
         {
             if (ruleSet.FindMatchingRule(view.Entry) is null) continue;
             info.Models.Add($"{view.Entry.Model}@{view.Entry.Revision}");
             var held = core!.Held.GetValueOrDefault(view.Entry.ModelId) ?? SliceSet.Empty;
-            if (!held.IsEmpty) info.Held.Add(MapHolding(view.Entry, held, IsInPlace(view, core.Self)));
+            if (held.IsEmpty) continue;
+            info.Held.Add(new DeclinedHolding
+            {
+                Model = view.Entry.Model,
+                Revision = view.Entry.Revision,
+                Slices = (uint)held.Count,
+                Bytes = (ulong)held.Slices.Sum(view.Entry.GetSliceBytes),
+                InPlace = view.Holders.Any(holder => holder.Node == core.Self && holder.InPlace),
+            });
         }
         return info;
     }
-
-    private static bool IsInPlace(Core.Cluster.Views.ModelReplicationSnapshot view, Core.Common.Identity.NodeId self) =>
-        view.Holders.Any(h => h.Node == self && h.InPlace);
-
-    private static DeclinedHolding MapHolding(Core.Content.Models.Entry entry, SliceSet held, bool inPlace) => new()
-    {
-        Model = entry.Model,
-        Revision = entry.Revision,
-        Slices = (uint)held.Count,
-        Bytes = (ulong)held.Slices.Sum(entry.GetSliceBytes),
-        InPlace = inPlace,
-    };
 }

@@ -42,9 +42,7 @@ internal sealed class DonatedSpaceHandler(
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
                 reply.Notes.Add($"{result.Message}. The copies in it count once verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
-            if (bytes > 0)
-                reply.Notes.AddRange(
-                    FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
+            if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
             return reply;
         }
         // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
@@ -132,7 +130,8 @@ internal sealed class DonatedSpaceHandler(
     private async Task<DrainReply> BuildDrainReplyAsync(CancellationToken cancellation)
     {
         var (drain, donations) = (store.Drain.Get(), await GetDonationsAsync(cancellation));
-        var reply = new DrainReply
+        var isFounder = network.IsFounder;
+        return new DrainReply
         {
             Draining = drain is not null,
             SinceMs = (ulong)(drain?.SinceMs ?? 0),
@@ -140,14 +139,11 @@ internal sealed class DonatedSpaceHandler(
             SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld + d.SlicesCached),
             BytesLeft = (ulong)donations.Donations.Sum(d => (long)(d.BytesHeld + d.CachedBytes)),
             SlicesInPlace = (uint)table.CountInPlace(),
+            Donations = { donations.Donations },
+            Releases = { donations.Releases },
+            Trash = { donations.Trash },
+            Advice = { StalledNodeDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now) },
         };
-        reply.Donations.AddRange(donations.Donations);
-        reply.Releases.AddRange(donations.Releases);
-        reply.Trash.AddRange(donations.Trash);
-        var isFounder = network.IsFounder;
-        reply.Advice.AddRange(
-            StalledNodeDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now));
-        return reply;
     }
 
     private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)

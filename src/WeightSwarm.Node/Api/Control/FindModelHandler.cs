@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
@@ -59,8 +60,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     private static CommandException CreateNotFoundError(FindRequest request, ImmutableArray<Entry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
-        var more = unread == 0
-            ? "" : $"the file lists of {unread} {(unread == 1 ? "model" : "models")} are currently unavailable; ";
+        var more = unread == 0 ? "" : $"the file lists of {Plural.Format(unread, "model")} are currently unavailable; ";
         return new CommandException(
             CommandExitCode.NotFound, "not-found",
             $"no node in this network has {what}, as far as this node knows; {more}"
@@ -83,18 +83,14 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot swarm, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health)
-    {
-        var info = new FoundInfo
+        SwarmSnapshot swarm, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health) => new()
         {
             Model = ModelReplyMapper.MapCatalogued(swarm, entry),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
             Watched = health is not null,
+            Files = { files.Select(ModelReplyMapper.Map) },
         };
-        info.Files.AddRange(files.Select(ModelReplyMapper.Map));
-        return info;
-    }
 
     private static string FormatFoundBy(CatalogueMatchKind by) => by switch
     {

@@ -23,10 +23,7 @@ internal sealed class LocateModelFilesHandler(
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         var (entry, globs) =
             await new ModelFileLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
-        var reply = new LocateReply
-        {
-            Model = await inbox.DescribeModelAsync(entry, replica, cancellation),
-        };
+        var reply = new LocateReply { Model = await inbox.DescribeModelAsync(entry, replica, cancellation) };
         var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
         reply.Commit = CataloguedRevision.GetCommit(entry);
         reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;

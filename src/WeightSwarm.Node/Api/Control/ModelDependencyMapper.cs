@@ -20,11 +20,10 @@ internal sealed class ModelDependencyMapper
     {
     }
 
-    /// <param name="view">Provides the catalogue; null until the network rules have been received.</param>
-    /// <param name="proposals">The models proposed for the catalogue.</param>
-    /// <param name="fetching">Names (ORG/MODEL) of the models this node is downloading.</param>
-    /// <param name="now">The time at which replicas are counted.</param>
-    /// <param name="relatedModels">The related models of every model that will be mapped.</param>
+    /// <summary>
+    /// Creates a mapper for the dependencies in <c>relatedModels</c>; no others can be mapped. <c>view</c> is null
+    /// until the network rules arrive. <c>fetching</c> names (ORG/MODEL) the models that this node is downloading.
+    /// </summary>
     public ModelDependencyMapper(
         SwarmView? view, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching, Instant now,
         params IEnumerable<RelatedModels?> relatedModels)

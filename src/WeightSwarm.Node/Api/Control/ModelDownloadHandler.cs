@@ -46,22 +46,18 @@ internal sealed class ModelDownloadHandler(
     public async Task AddAsync(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {
-        if (request.FromTorrent is not null)
+        if (request.FromTorrent is null)
         {
-            var torrent = ToTorrentRequest(request);
-            var found = await jobs.PlanAsync(torrent, cancellation);
-            if (found.Preserved is { } earlier)
-            {
-                var held = await inbox.QueryNetworkAsync(
-                    core => BuildPreservedResult(core, request, earlier, []), cancellation);
-                await responseStream.WriteAsync(new AddEvent { Result = held }, cancellation);
-                return;
-            }
-            await FollowAsync(
-                await jobs.StartAsync(found, torrent, cancellation), request, [], responseStream, cancellation);
+            await AddFromHubAsync(request, responseStream, cancellation);
             return;
         }
-        await AddFromHubAsync(request, responseStream, cancellation);
+
+        var torrent = ToTorrentRequest(request);
+        var plan = await jobs.PlanAsync(torrent, cancellation);
+        if (plan.Preserved is { } entry) await SendPreservedAsync(entry, request, [], responseStream, cancellation);
+        else
+            await FollowAsync(
+                await jobs.StartAsync(plan, torrent, cancellation), request, [], responseStream, cancellation);
     }
 
     private async Task AddFromHubAsync(
@@ -74,9 +70,7 @@ internal sealed class ModelDownloadHandler(
         {
             var proof = await proofs.AddAsync(plan, found.Access, cancellation);
             IEnumerable<string> notes = proof.Length > 0 ? [.. plan.Notes, proof] : plan.Notes;
-            var result = await inbox.QueryNetworkAsync(
-                core => BuildPreservedResult(core, request, plan.Known!, notes), cancellation);
-            await responseStream.WriteAsync(new AddEvent { Result = result }, cancellation);
+            await SendPreservedAsync(plan.Known!, request, notes, responseStream, cancellation);
             return;
         }
         await FollowAsync(job, request, plan.Notes, responseStream, cancellation);
@@ -114,38 +108,39 @@ internal sealed class ModelDownloadHandler(
         await responseStream.WriteAsync(new AddEvent { Result = added }, cancellation);
     }
 
-    public Task<JobsReply> ListAsync()
-    {
-        var reply = new JobsReply();
-        reply.Jobs.AddRange(jobs.List().Select(DownloadJobMapper.Map));
-        return Task.FromResult(reply);
-    }
+    public JobsReply List() => new() { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
 
     public async Task<JobsReply> CancelAsync(CancelJobRequest request)
     {
         await jobs.CancelAsync(request.Job);
-        return await ListAsync();
+        return List();
     }
 
     private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, Entry entry) =>
         IgnoredOptionNotes.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
 
-    private AddResult BuildPreservedResult(SwarmCore core, AddRequest request, Entry entry, IEnumerable<string> notes)
+    /// <summary>Sends the result for a model that needs no download, because the network has it.</summary>
+    private async Task SendPreservedAsync(
+        Entry entry, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
     {
-        var isHeld = core.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
-        var result = new AddResult
-        {
-            Model = ModelReplyMapper.Map(core, entry),
-            Existing = true,
-            Preserved = true,
-            Held = isHeld,
-            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
-            Facts = ModelMetadataReplyMapper.Map(entry, []),
-        };
-        result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);
         var related = entry.WeightMetadata?.Related;
-        result.Needed.AddRange(new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related));
-        return result;
+        var result = await inbox.QueryNetworkAsync(core =>
+        {
+            var isHeld = core.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
+            return new AddResult
+            {
+                Model = ModelReplyMapper.Map(core, entry),
+                Existing = true,
+                Preserved = true,
+                Held = isHeld,
+                Holders = (uint)(ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
+                Facts = ModelMetadataReplyMapper.Map(entry, []),
+                Notes = { notes, GetCopiesNotes(core, request, entry) },
+                Needed = { new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related) },
+            };
+        }, cancellation);
+        await responseStream.WriteAsync(new AddEvent { Result = result }, cancellation);
     }
 
     private static TorrentAddRequest ToTorrentRequest(AddRequest request) => new(

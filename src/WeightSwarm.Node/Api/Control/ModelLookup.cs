@@ -12,9 +12,6 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Finds the model that a command names.</summary>
 internal static class ModelLookup
 {
-    /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
-    public static ImmutableArray<ModelReplicationSnapshot> GetModels(SwarmSnapshot swarm) => swarm.View?.Models ?? [];
-
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
     public static ModelReplicationSnapshot Find(SwarmSnapshot? swarm, string name)
     {
@@ -92,17 +89,15 @@ internal static class ModelLookup
     public static CommandException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
-        return new CommandException(
-            CommandExitCode.Usage, "ambiguous",
-            $"'{name}' is ambiguous and matches {candidates}; specify one of these");
+        return CommandException.Usage(
+            "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
     public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmSnapshot? swarm)
     {
         if (swarm is null) throw SwarmCoreWorkQueue.NoNetwork();
-        if (swarm.View is not null) return GetModels(swarm);
-        throw new CommandException(
+        return swarm.View?.Models ?? throw new CommandException(
             CommandExitCode.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");

@@ -20,33 +20,24 @@ internal static class ModelMetadataReplyMapper
         : null;
 
     /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
-    public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry)
-    {
-        if (entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;
-        var missing = new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent) };
-        missing.Paths.AddRange(facts.Missing);
-        return missing;
-    }
+    public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry) =>
+        entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected ? null
+        : new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent), Paths = { facts.Missing } };
 
-    private static ModelFactsInfo Map(Core.Content.Formats.ModelWeightMetadata facts, IEnumerable<string> missing)
+    private static ModelFactsInfo Map(ModelWeightMetadata facts, IEnumerable<string> missing) => new()
     {
-        var info = new ModelFactsInfo
+        Parameters = (ulong)facts.Parameters,
+        Architecture = facts.Architecture,
+        ShardsPresent = (uint)facts.ShardsPresent,
+        ShardsExpected = (uint)facts.ShardsExpected,
+        BrokenFiles = (uint)facts.BrokenFiles,
+        Dtypes =
         {
-            Parameters = (ulong)facts.Parameters,
-            Architecture = facts.Architecture,
-            ShardsPresent = (uint)facts.ShardsPresent,
-            ShardsExpected = (uint)facts.ShardsExpected,
-            BrokenFiles = (uint)facts.BrokenFiles,
-        };
-        info.Dtypes.AddRange(facts.Dtypes.Select(d => new DtypeInfo
-        {
-            Dtype = d.Dtype,
-            Parameters = (ulong)d.Parameters,
-            Bytes = (ulong)d.Bytes,
-        }));
-        info.MissingShards.AddRange(missing);
-        info.Hazards.AddRange(facts.Hazards);
-        info.MadeFrom.AddRange(facts.Related.DerivedFrom);
-        return info;
-    }
+            facts.Dtypes.Select(
+                d => new DtypeInfo { Dtype = d.Dtype, Parameters = (ulong)d.Parameters, Bytes = (ulong)d.Bytes }),
+        },
+        MissingShards = { missing },
+        Hazards = { facts.Hazards },
+        MadeFrom = { facts.Related.DerivedFrom },
+    };
 }

@@ -47,7 +47,7 @@ internal sealed class NetworkCommandHandler(
         var reply = await ShowNetworkAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         var exceptions = await inbox.QueryNetworkAsync(
-            core => ModelLookup.GetModels(core.Snapshot).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
+            core => (core.Snapshot.View?.Models ?? []).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
                 .ToList(),
             cancellation);
         if (request.Copies > 0 && exceptions.Count > 0)

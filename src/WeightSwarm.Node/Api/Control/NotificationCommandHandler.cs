@@ -105,10 +105,5 @@ internal sealed class NotificationCommandHandler(
         Problem = deliveries.FindFailure(receiver.Address)?.Problem ?? "",
     };
 
-    private static ReceiversReply BuildReply(IEnumerable<ReceiverInfo> infos)
-    {
-        var reply = new ReceiversReply();
-        reply.Receivers.AddRange(infos);
-        return reply;
-    }
+    private static ReceiversReply BuildReply(IEnumerable<ReceiverInfo> infos) => new() { Receivers = { infos } };
 }

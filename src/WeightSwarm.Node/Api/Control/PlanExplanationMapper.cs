@@ -19,30 +19,27 @@ internal static class PlanExplanationMapper
         {
             var count = counter.Explain(model, slice);
             var isHeld = swarm.Held.GetValueOrDefault(id)?.Contains(slice) == true;
-            yield return Map(model, slice, count, DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count));
+            yield return new WhySlice
+            {
+                Slice = (uint)slice,
+                Durable = (uint)count.Durable,
+                Recent = (uint)count.Recent,
+                Online = (uint)count.Online,
+                Claims = (uint)count.Claims,
+                Need = (uint)count.Need,
+                Next = DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
+                Copies =
+                {
+                    count.Copies.Select(copy => new WhyCopy
+                    {
+                        NodeId = copy.Node.ToString(),
+                        Counted = copy.Counted,
+                        Claim = !model.Holders.Any(h => h.Node == copy.Node && h.Verified.Contains(slice)),
+                        Reason = StripVerdict(copy.Reason),
+                    }),
+                },
+            };
         }
-    }
-
-    private static WhySlice Map(ModelReplicationSnapshot view, int slice, SliceReplicaCount count, string next)
-    {
-        var why = new WhySlice
-        {
-            Slice = (uint)slice,
-            Durable = (uint)count.Durable,
-            Recent = (uint)count.Recent,
-            Online = (uint)count.Online,
-            Claims = (uint)count.Claims,
-            Need = (uint)count.Need,
-            Next = next,
-        };
-        why.Copies.AddRange(count.Copies.Select(c => new WhyCopy
-        {
-            NodeId = c.Node.ToString(),
-            Counted = c.Counted,
-            Claim = !view.Holders.Any(h => h.Node == c.Node && h.Verified.Contains(slice)),
-            Reason = StripVerdict(c.Reason),
-        }));
-        return why;
     }
 
     /// <summary>Removes a reason's "counted:" or "not counted:" prefix; the reply has its own field for it.</summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
@@ -49,6 +50,18 @@ internal sealed class ReplicationPlanHandler(
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         UnplacedReplicaExplainer.AddTo(report.Reach, model, reply, clock.Now, ports.Text);
         return reply;
+    }
+
+    /// <summary>Handles <c>plan --what-if</c>: predicts repairs after losing nodes or changing the target.</summary>
+    public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
+    {
+        var question = WhatIfScenario.Parse(request.Question) ?? throw CommandException.Usage(
+            "bad-what-if", $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
+        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        _ = ModelLookup.RequireModels(swarm);
+        // Views are immutable, so the core keeps running during the computation.
+        return await Task.Run(
+            () => WhatIfReplyMapper.Map(swarm!.View!, question, request.Seed, clock.Now), cancellation);
     }
 
     private static V1.PlanLine MapLine(ReleaseInfo release) => new()

@@ -37,8 +37,8 @@ internal sealed class RestoreHandler(
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         var (entry, globs) = await FindAsync(request, cancellation);
         var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
-            : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry, globs), Report, cancellation)
-            : await RestoreAsync(ToRestoreJob(request, entry, globs), Report, cancellation);
+            : await RestoreOrVerifyAsync(
+                new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await inbox.DescribeModelAsync(entry, table, cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
@@ -132,12 +132,13 @@ internal sealed class RestoreHandler(
         return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);
     }
 
-    private static RestoreJob ToRestoreJob(RestoreRequest request, Entry entry, ImmutableArray<FileGlob> globs) =>
-        new(entry, Path.GetFullPath(request.Folder), globs);
-
-    private async Task<RestoreResult> RestoreAsync(
-        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation) =>
-        MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation));
+    private async Task<RestoreResult> RestoreOrVerifyAsync(
+        RestoreJob job, bool verifies, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        if (!verifies) return MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation));
+        var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
+        return MapVerdicts(job.Folder, verdicts, proof);
+    }
 
     internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome) => new()
     {
@@ -149,13 +150,6 @@ internal sealed class RestoreHandler(
         Made = { outcome.Created },
         Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
     };
-
-    private async Task<RestoreResult> VerifyAsync(
-        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
-    {
-        var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
-        return MapVerdicts(job.Folder, verdicts, proof);
-    }
 
     internal static RestoreResult MapVerdicts(
         string folder, ImmutableArray<FileVerificationResult> verdicts, CommitProofResult? proof)
@@ -181,12 +175,7 @@ internal sealed class RestoreHandler(
         Entry entry, string into, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
     {
         var record = await drill.RunAsync(entry, into, report, cancellation);
-        return new RestoreResult
-        {
-            Files = (uint)entry.Files,
-            Bytes = (ulong)record.Bytes,
-            Drill = MapTestRestore(record),
-        };
+        return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }
 
     internal static DrillInfo MapTestRestore(RestoreCheckResult record) => new()

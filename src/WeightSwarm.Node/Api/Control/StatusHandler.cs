@@ -13,7 +13,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>status</c> and <c>peers</c>.</summary>
+/// <summary>Handles <c>status</c>, <c>ping</c> and <c>peers</c>.</summary>
 internal sealed class StatusHandler(
     SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
     NetworkCommandHandler network,
@@ -47,6 +47,10 @@ internal sealed class StatusHandler(
         }
         return reply;
     }
+
+    /// <summary>Reads no disk, so that frequent health checks let disks sleep.</summary>
+    public Task<PingReply> PingAsync(CancellationToken cancellation) =>
+        inbox.QueryAsync(_ => new PingReply(), cancellation);
 
     public Task<PeersReply> PeersAsync(CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);

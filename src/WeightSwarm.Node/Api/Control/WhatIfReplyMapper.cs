@@ -12,7 +12,7 @@ internal static class WhatIfReplyMapper
     public static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)
     {
         var (report, assumption) = Evaluate(view, question, seed, now);
-        var reply = new WhatIfReply
+        return new WhatIfReply
         {
             Assumption = assumption,
             Draws = (uint)report.Draws,
@@ -22,9 +22,8 @@ internal static class WhatIfReplyMapper
                 n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs),
             Median = Map(report.Median),
             Worst = Map(report.Worst),
+            Models = { report.Models.Select(Map) },
         };
-        reply.Models.AddRange(report.Models.Select(Map));
-        return reply;
     }
 
     private static (WhatIfReport Report, string Assumption) Evaluate(

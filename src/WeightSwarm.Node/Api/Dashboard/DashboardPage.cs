@@ -35,16 +35,21 @@ internal sealed record DashboardPage(string Title, Html Main)
             <p><a href="/">Back to the overview</a></p></section>
             """);
 
-    public Html Render() => Html.Of($"""
+    /// <summary>Renders the start of a document, leaving its head element open for more styles and scripts.</summary>
+    public static Html RenderStart(string title) => Html.Of($"""
         <!doctype html>
         <html lang="en">
         <head>
         <meta charset="utf-8">
         <meta name="viewport" content="width=device-width, initial-scale=1">
         <meta name="color-scheme" content="light dark">
-        <title>{Title} · WeightSwarm</title>
+        <title>{title} · WeightSwarm</title>
         <link rel="icon" href="{DashboardAssets.GetUrl("icon.svg")}" type="image/svg+xml">
         <link rel="stylesheet" href="{DashboardAssets.GetUrl("page.css")}">
+        """);
+
+    public Html Render() => Html.Of($"""
+        {RenderStart(Title)}
         <script src="{DashboardAssets.GetUrl("page.js")}" defer></script>
         </head>
         <body>

@@ -6,9 +6,21 @@ using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>The data shown on the overview page. <c>Models</c> is empty if nothing is known yet.</summary>
+internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, DateTimeOffset Now)
+{
+    /// <summary>The total amount that this node has uploaded to peers.</summary>
+    public UploadTotal Uploaded { get; init; } = new(0, 0);
+
+    public IReadOnlyList<JobWithTransferRate> Jobs { get; init; } = [];
+
+    public bool IsTestRestoreRunning { get; init; }
+}
 
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
@@ -29,7 +41,7 @@ internal sealed class OverviewPage(
         return new OverviewPageData(node, models, clock.Time.GetLocalNow())
         {
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
-            Jobs = estimator.Estimate((await downloads.ListAsync()).Jobs),
+            Jobs = estimator.Estimate(downloads.List().Jobs),
             IsTestRestoreRunning = testRestore.IsRunning,
         };
     }

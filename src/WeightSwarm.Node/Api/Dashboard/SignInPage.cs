@@ -43,15 +43,7 @@ internal static class SignInPage
         DashboardPageSender.SendHtmlAsync(context, status, Render(title, main).ToString());
 
     private static Html Render(string title, Html main) => Html.Of($"""
-        <!doctype html>
-        <html lang="en">
-        <head>
-        <meta charset="utf-8">
-        <meta name="viewport" content="width=device-width, initial-scale=1">
-        <meta name="color-scheme" content="light dark">
-        <title>{title} · WeightSwarm</title>
-        <link rel="icon" href="{DashboardAssets.GetUrl("icon.svg")}" type="image/svg+xml">
-        <link rel="stylesheet" href="{DashboardAssets.GetUrl("page.css")}">
+        {DashboardPage.RenderStart(title)}
         <link rel="stylesheet" href="{DashboardAssets.GetUrl("sign-in.css")}">
         <script src="{DashboardAssets.GetUrl("sign-in.js")}" defer></script>
         </head>

@@ -34,7 +34,6 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     // Browsers share cookies among a host's ports, and there may be several daemons.
     private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Loopback}");
 
-    /// <summary>Creates a sign-in link.</summary>
     public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
         $"http://127.0.0.1:{port.Loopback}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 

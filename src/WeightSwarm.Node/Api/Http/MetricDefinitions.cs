@@ -1,5 +1,17 @@
 namespace WeightSwarm.Node.Api.Http;
 
+/// <summary>
+/// Defines a Prometheus metric. Counter names end with <c>_total</c>. <c>Meaning</c> is a short description for the
+/// docs and the metric's help text.
+/// </summary>
+internal sealed record MetricDefinition(string Name, string Unit, string Meaning)
+{
+    /// <summary>The label names, separated by ", "; empty if the metric has a single value.</summary>
+    public string Label { get; init; } = "";
+
+    public string Type => Name.EndsWith("_total", StringComparison.Ordinal) ? "counter" : "gauge";
+}
+
 /// <summary>Defines all Prometheus metrics. Each is documented in the manual, and their names never change.</summary>
 internal static class MetricDefinitions
 {

@@ -19,7 +19,6 @@ internal sealed class SignInThrottle(Clock clock)
     // The monotonic time at which the shared limit will have recovered fully.
     private long _sharedRecoveredMs;
 
-    /// <summary>The number of clients with recorded attempts.</summary>
     internal int TrackedClients
     {
         get

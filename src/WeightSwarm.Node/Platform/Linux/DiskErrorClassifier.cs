@@ -22,10 +22,8 @@ internal static class DiskErrorClassifier
     /// <summary>Whether an exception means that the file is already locked.</summary>
     public static bool IsLocked(IOException e) => e.HResult == WouldBlock;
 
-    /// <summary>Whether an errno means that permission is denied.</summary>
     public static bool IsAccessDenied(int errno) => errno is NotPermitted or NoAccess;
 
-    /// <summary>Whether an exception means that permission is denied.</summary>
     public static bool IsAccessDenied(Exception e) =>
         e is UnauthorizedAccessException || e is IOException && IsAccessDenied(e.HResult);
 

@@ -1,5 +1,20 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
+/// <summary>The type of a file system entry.</summary>
+public enum FileKind
+{
+    /// <summary>A regular file.</summary>
+    File,
+    /// <summary>A folder.</summary>
+    Folder,
+    /// <summary>A symbolic link that was not followed.</summary>
+    Link,
+    /// <summary>A Unix socket.</summary>
+    Socket,
+    /// <summary>A device or a pipe.</summary>
+    Other,
+}
+
 /// <summary>File metadata from statx(2). Symbolic links are not followed.</summary>
 /// <param name="Kind">File type.</param>
 /// <param name="Bytes">Apparent size.</param>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
@@ -34,16 +35,10 @@ public static class FileOwner
             path, LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.NoFollow | LinuxOpenFlags.CloseOnExec, 0);
         if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFiles.NotFound) return;
         if (descriptor < 0) throw CreateException(path);
-        try
-        {
-            if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw CreateException(path);
-            if (stat.User != from || from == to) return;
-            if (Libc.ChangeOwner(descriptor, "", to, SameGroup, EmptyPath) != 0) throw CreateException(path);
-        }
-        finally
-        {
-            _ = Libc.Close(descriptor);
-        }
+        using var owned = new SafeFileHandle(descriptor, ownsHandle: true);
+        if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw CreateException(path);
+        if (stat.User != from || from == to) return;
+        if (Libc.ChangeOwner(descriptor, "", to, SameGroup, EmptyPath) != 0) throw CreateException(path);
     }
 
     /// <summary>

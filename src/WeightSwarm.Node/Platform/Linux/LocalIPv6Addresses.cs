@@ -22,7 +22,6 @@ internal static class LocalIPv6Addresses
         }
     }
 
-    /// <summary>Extracts the usable global-scope addresses from the lines of if_inet6.</summary>
     internal static IReadOnlyList<IPAddress> Parse(IEnumerable<string> lines) =>
     [
         .. lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))

@@ -6,22 +6,17 @@ namespace WeightSwarm.Node.Platform.Runtime;
 internal sealed partial class BackgroundFailureHandler(
     IHostApplicationLifetime lifetime, ILogger<BackgroundFailureHandler> log)
 {
-    private readonly Lock _lock = new();
     private string? _reason;
 
     /// <summary>A description of the first failure, or null if there was none.</summary>
-    public string? Reason
-    {
-        get { lock (_lock) return _reason; }
-    }
+    public string? Reason => Volatile.Read(ref _reason);
 
     /// <summary>1 after a failure, otherwise 0.</summary>
     public int ExitCode => Reason is null ? 0 : 1;
 
-    /// <summary>Logs the failure and stops the host.</summary>
     public void Stop(string loop, Exception error)
     {
-        lock (_lock) _reason ??= $"{loop} failed: {error.Message}";
+        Interlocked.CompareExchange(ref _reason, $"{loop} failed: {error.Message}", null);
         LogStopping(error, loop, error.Message);
         lifetime.StopApplication();
     }

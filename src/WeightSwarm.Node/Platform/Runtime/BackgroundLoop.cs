@@ -6,14 +6,11 @@ namespace WeightSwarm.Node.Platform.Runtime;
 /// A loop that runs for the daemon's lifetime. If it throws, or returns while the daemon is not stopping, the host
 /// stops with the reason and a non-zero exit code.
 /// </summary>
-internal abstract class BackgroundLoop : IHostedService, IDisposable
+internal abstract class BackgroundLoop(BackgroundFailureHandler failure) : IHostedService, IDisposable
 {
-    private readonly BackgroundFailureHandler _failure;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _disposed;
-
-    protected BackgroundLoop(BackgroundFailureHandler failure) => _failure = failure;
 
     /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
@@ -58,7 +55,7 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         // of objects that the loop was still using.
         if (stopping.IsCancellationRequested && loop.Exception?.InnerException is null or ObjectDisposedException)
             return;
-        _failure.Stop(Name, loop.Exception?.InnerException ?? (loop.IsCanceled
+        failure.Stop(Name, loop.Exception?.InnerException ?? (loop.IsCanceled
             ? new TaskCanceledException(loop)
             : new InvalidOperationException("it exited unexpectedly")));
     }

@@ -49,7 +49,6 @@ internal sealed record OutboundAddressPolicy(bool Public, bool Private, bool Loo
             !loopbackOnly, allowLocal && !loopbackOnly, drill && loopbackOnly || allowLocal);
     }
 
-    /// <summary>Whether a connection to the address is allowed.</summary>
     public bool Allows(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();

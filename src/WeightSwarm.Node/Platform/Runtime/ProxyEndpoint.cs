@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>An HTTP or SOCKS proxy. The credentials are kept apart from the address, which is safe to show.</summary>
-/// <param name="Address">The scheme (http, https, socks4, socks4a or socks5), host and port.</param>
-/// <param name="User">The user name; may be empty.</param>
-/// <param name="Password">The password; may be empty.</param>
+/// <summary>
+/// An HTTP or SOCKS proxy. The credentials, which may be empty, are kept apart from the address, which is safe to show:
+/// a scheme (http, https, socks4, socks4a or socks5), host and port.
+/// </summary>
 internal sealed record ProxyEndpoint(Uri Address, string User, string Password)
 {
     private const int SocksPort = 1080;

@@ -45,7 +45,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
     public async Task<DashboardActionResult> CancelAsync(FormValues form)
     {
         // Job numbers are reused, and the page may be old.
-        if ((await downloads.ListAsync()).Jobs.Any(
+        if (downloads.List().Jobs.Any(
             job => job.State != "done" && $"{job.Number}" == form["job"] && job.Model == form["model"]))
         {
             await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });

@@ -12,13 +12,12 @@ internal sealed class AddModelPage(
     public const string Path = "/add";
 
     public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
-        context, async _ =>
-            await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
+        context, _ => ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
 
-    public async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    public Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
-        var jobs = estimator.Estimate((await downloads.ListAsync()).Jobs);
-        return new DashboardPage("Add a model", Html.Of($"""
+        var jobs = estimator.Estimate(downloads.List().Jobs);
+        return Task.FromResult(new DashboardPage("Add a model", Html.Of($"""
             <h1 class="title">Add a model</h1>
             <div class="stack">
             <section class="card" aria-labelledby="add">
@@ -29,6 +28,6 @@ internal sealed class AddModelPage(
             {DownloadJobsSection.RenderAll(jobs, controls)}
             </div>
             """))
-        { IsOwner = controls.IsOwner, RefreshSeconds = 2 };
+        { IsOwner = controls.IsOwner, RefreshSeconds = 2 });
     }
 }

@@ -29,7 +29,6 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             spellcheck="false" required></label>
         """);
 
-    /// <summary>Renders a text field that may be left empty.</summary>
     public static Html OptionalField(string name, string label, string value, string example) => Html.Of($"""
         <label>{label}<input name="{name}" value="{value}" placeholder="{example}" autocomplete="off"
             spellcheck="false"></label>

@@ -1,3 +1,7 @@
+using System.Runtime.CompilerServices;
+using System.Text.Encodings.Web;
+using System.Text.Unicode;
+
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
 /// <summary>
@@ -16,9 +20,48 @@ internal sealed class Html
 
     public static Html Of(HtmlInterpolationHandler writer) => new(writer.GetMarkup());
 
-    /// <summary>Renders each item and concatenates the results.</summary>
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
 
     public override string ToString() => _markup;
+}
+
+/// <summary>The interpolated string handler that builds an <see cref="Html"/>.</summary>
+[InterpolatedStringHandler]
+internal ref struct HtmlInterpolationHandler(int literalLength, int formattedCount)
+{
+    private const int UsualLength = 24;
+
+    private static readonly HtmlEncoder _encoder = HtmlEncoder.Create(UnicodeRanges.All);
+
+    private readonly StringBuilder _page = new(literalLength + UsualLength * formattedCount);
+
+    // An unquoted value could inject another attribute.
+    private bool _isUnquoted;
+
+    public void AppendLiteral(string literal)
+    {
+        _page.Append(literal);
+        _isUnquoted = literal.EndsWith('=');
+    }
+
+    public readonly void AppendFormatted(Html markup) => _page.Append(markup);
+
+    public readonly void AppendFormatted(string? text)
+    {
+        if (_isUnquoted) throw new InvalidOperationException("attribute values must be quoted");
+        _page.Append(_encoder.Encode(ReplaceControlCharacters(text ?? "")));
+    }
+
+    public readonly void AppendFormatted(long number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
+
+    public readonly void AppendFormatted(ulong number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
+
+    public readonly void AppendFormatted(double number) => _page.Append(CultureInfo.InvariantCulture, $"{number:0.##}");
+
+    public readonly string GetMarkup() => _page.ToString();
+
+    /// <summary>Replaces control characters in untrusted text, as the terminal output does.</summary>
+    private static string ReplaceControlCharacters(string text) =>
+        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
 }

@@ -78,7 +78,7 @@ internal static class ModelHoldersSection
         var target = why.Model.TargetCopies;
         var row = new ModelSliceStateBar([.. why.Slices.Select(slice => GetCssClass(slice.Durable, target))]);
         var (min, max) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
-        var label = min == max ? $"{FormatCopies(min)} of each part" : $"{min} to {FormatCopies(max)} of each part";
+        var label = $"{(min == max ? "" : $"{min} to ")}{Plural.Format(max, "copy", "copies")} of each part";
         return Html.Of($"""
             <p class="holder all"><span class="who">total</span>{RenderStrip(row, label)}
             <span class="small">{label}, target {target}</span></p>
@@ -87,8 +87,6 @@ internal static class ModelHoldersSection
 
     private static string GetCssClass(uint copies, uint target) =>
         copies == 0 ? "none" : copies >= target ? "enough" : copies == 1 ? "last" : "few";
-
-    private static string FormatCopies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
 
     private static Html RenderStrip(ModelSliceStateBar row, string label)
     {

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
@@ -9,12 +10,22 @@ internal static class CopyCountDiagram
     // A cell is 20 wide and 23 high. The next is offset by half its width and three quarters of its height.
     private const int Width = 20, Height = 23, Step = 11, Drop = 18;
 
-    public static Html Render(ModelCopyCounts copies)
+    /// <summary>Counts the copies as the <c>health</c> command does, using the least replicated slice.</summary>
+    public static Html Render(ModelHealth model, ModelReadInfo? read)
     {
-        var cells = Enumerable.Repeat("here", copies.Here ? 1 : 0).Concat(Enumerable.Repeat("checked", copies.Audited))
-            .Concat(Enumerable.Repeat("unchecked", copies.Unaudited))
-            .Concat(Enumerable.Repeat("coming", copies.Downloading))
-            .Concat(Enumerable.Repeat("missing", copies.Missing)).Take(MaxCells).ToList();
+        var here = read is not null && read.Slices == model.Slices && model.Counted > 0 ? 1 : 0;
+        var others = (int)model.Counted - here;
+        var audited = Math.Clamp((int)model.Verified - here, 0, others);
+        (string Kind, int Count, string Label)[] groups =
+        [
+            ("here", here, "here"),
+            ("checked", audited, "elsewhere, audited"),
+            ("unchecked", others - audited, "elsewhere, unaudited"),
+            ("coming", (int)model.Fetching, "downloading"),
+            ("missing", Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching), "missing"),
+        ];
+        var label = string.Join("; ", groups.Where(g => g.Count > 0).Select(g => $"{g.Count} {g.Label}"));
+        var cells = groups.SelectMany(g => Enumerable.Repeat(g.Kind, g.Count)).Take(MaxCells).ToList();
         var width = (Math.Max(cells.Count, 1) - 1) * Step + Width + 2;
         var height = cells.Count > 1 ? Height + Drop + 2 : Height + 2;
         // Drawn a quarter larger than in the legend.
@@ -22,7 +33,7 @@ internal static class CopyCountDiagram
         var drawn = Html.Each(
             cells.Index(), cell => RenderCell(cell.Item, cell.Index * Step + 1, cell.Index % 2 * Drop + 1));
         return Html.Of($"""
-            <svg class="comb" role="img" aria-label="{copies.Describe()}" width="{scaledWidth}" height="{scaledHeight}"
+            <svg class="comb" role="img" aria-label="Copies: {label}" width="{scaledWidth}" height="{scaledHeight}"
                 viewBox="0 0 {width} {height}">{drawn}</svg>
             """);
     }
