@@ -11,7 +11,7 @@ internal sealed class AnchorPeerTracker(
 {
     private List<RememberedPeer> _anchors = [];
 
-    /// <summary>Saves the anchors if they have changed.</summary>
+    /// <summary>Saves the two longest-lived neighbours if they have changed.</summary>
     public void Update()
     {
         GossipSession? oldest = null, second = null;

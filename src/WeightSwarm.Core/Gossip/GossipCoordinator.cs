@@ -152,7 +152,7 @@ internal sealed class GossipCoordinator
         _bucketReconciliation.ForgetScopes(now);
     }
 
-    /// <summary>Announces queued record ids, and requests announced records that are overdue.</summary>
+    /// <summary>Sends queued record ids to peers, and requests records that they announced but never sent.</summary>
     public void UpdateBroadcast(Instant now)
     {
         _broadcast.SendAnnouncements(now);
@@ -172,7 +172,7 @@ internal sealed class GossipCoordinator
         return _bucketLinks.Update(now);
     }
 
-    /// <summary>Drops all links kept for catalogue shards. Call after leaving sharded mode.</summary>
+    /// <summary>Drops the neighbours kept only for a shared catalogue shard, after leaving sharded mode.</summary>
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
@@ -324,10 +324,10 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>
-    /// Closes one of two streams to the same peer, and returns whether the new one survives. After simultaneous dials,
-    /// both sides keep a direct stream over a relayed one, or else the one that the node with the lower id opened. The
-    /// newer stream wins if both have the same direction or they opened at least <see cref="MaxDialMs"/> apart: the
-    /// peer has then restarted, or a second node is using its key and must be detected.
+    /// Closes one of two streams to the same peer, and returns whether the new one survives. The new one wins if it
+    /// opened at least <see cref="MaxDialMs"/> later: the peer has restarted, or a second node is using its key and
+    /// must be detected. Otherwise a direct stream beats a relayed one. Of two in the same direction the newer wins,
+    /// and of two in opposite directions, the one that the node with the lower id opened.
     /// </summary>
     private bool ResolveDuplicateStream(GossipSession session)
     {

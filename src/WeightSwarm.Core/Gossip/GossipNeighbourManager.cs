@@ -22,7 +22,7 @@ internal sealed class GossipNeighbourManager(
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
 
-    /// <summary>Whether this node has fewer gossip neighbours than it wants, counting unanswered requests.</summary>
+    /// <summary>Whether this node has fewer gossip neighbours than it wants, even if all that it asked agree.</summary>
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
     /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>

@@ -21,9 +21,9 @@ internal sealed class GossipSchedule(
     private long _overlayDueMs;
 
     /// <summary>
-    /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Returns the
-    /// current time if there is work on every timer tick. Set <paramref name="onlyPostponed"/> to reuse cached
-    /// deadlines; that is safe only if none can have moved earlier since the last call.
+    /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Set
+    /// <paramref name="onlyPostponed"/> if no deadline can have moved earlier since the last call; cached deadlines are
+    /// then reused.
     /// </summary>
     public long GetNextDueMs(Instant now, bool onlyPostponed)
     {
@@ -34,9 +34,8 @@ internal sealed class GossipSchedule(
     }
 
     /// <summary>
-    /// Returns the cutoff for this tick's pings and reconciliations. If any is due, the cutoff is half a ping period
-    /// ahead, so that those due soon join it; otherwise it is now. The node then wakes about once per period instead of
-    /// once per peer.
+    /// Returns the time up to which pings and reconciliations are brought forward to this tick: half a ping period
+    /// ahead if any is due, and otherwise now. The node thus wakes about once per period instead of once per peer.
     /// </summary>
     public Instant GetHorizon(Instant now)
     {

@@ -37,7 +37,7 @@ internal sealed class GossipSession(
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = links.Track(field, value); }
-    /// <summary>Whether the peer keeps expired network rules and catalogue entries; false for version 0.1.</summary>
+    /// <summary>Whether the peer keeps network rules and catalogue entries after expiry; 0.1 daemons do not.</summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>
     /// When the peer was last heard from, and whether it is suspected of being offline. Shared with the failure

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Decides when this node sends its hello. The hello contains the network id, which is enough to join, so in a private
-/// network it is sent only to a peer that has proven that it knows the id.
+/// Decides when this node sends its hello. The hello reveals the network id, and anyone who has that can join. In a
+/// private network, the peer must therefore first prove that it already knows the id.
 /// </summary>
 internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutputCollector outbox)
 {

@@ -27,7 +27,6 @@ internal sealed class HeartbeatPinger(
         return silent ?? [];
     }
 
-    /// <summary>Pings every connected peer, whether or not that is due.</summary>
     public void PingAll(Instant now)
     {
         foreach (var session in sessions.All)

@@ -61,7 +61,7 @@ internal sealed class PlumtreeBroadcaster(
 
     /// <summary>
     /// Whether a record was issued longer ago than clock skew can explain, and so presumably came through
-    /// reconciliation. Only its id is forwarded, or a new node would push everything it learns to all neighbours.
+    /// reconciliation. Only its id is forwarded, so that a new node does not push all it learns to every neighbour.
     /// </summary>
     public bool IsOldRecord(Record record, Instant now) => record.IssuedMs + Timings.ClockSkewMs < now.UnixMs;
 
@@ -110,8 +110,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Handles a prune message, which makes a link lazy. Concurrent broadcasts can prune every link. The fastest of the
-    /// other links is then made eager immediately, before a record is missed.
+    /// Handles a peer's request to send it only record ids (a prune). If no link is left that carries whole records,
+    /// the fastest other link is switched back to them immediately.
     /// </summary>
     public void OnPrune(GossipSession session)
     {
@@ -140,8 +140,8 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Makes all links eager when an eager one is lost, instead of waiting for a missed record. The next broadcast
-    /// prunes the redundant ones.
+    /// Switches all links to carrying whole records. Call when such a link is lost, so that no broadcast is delayed.
+    /// The next broadcast prunes the redundant ones.
     /// </summary>
     public void Reroute()
     {
@@ -197,10 +197,7 @@ internal sealed class PlumtreeBroadcaster(
         return failed;
     }
 
-    /// <summary>
-    /// Announces a record for which <see cref="IsOldRecord"/> is true. If too many ids are queued or a reconciliation
-    /// is already scheduled, it leaves the record to a reconciliation instead.
-    /// </summary>
+    /// <summary>Announces an old record's id, or schedules a reconciliation instead if there is a backlog.</summary>
     private void AnnounceOld(GossipSession session, Record record, Instant now)
     {
         var isBacklogged = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;

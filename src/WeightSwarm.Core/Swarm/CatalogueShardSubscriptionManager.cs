@@ -35,7 +35,7 @@ internal sealed class CatalogueShardSubscriptionManager(
 
     public int GetBucket(Hash256 model) => CatalogueShard.Compute(model, subscriptions.Rules.Bits);
 
-    /// <summary>Sets the models that the user is waiting for, whose holders this node must learn.</summary>
+    /// <summary>Sets the models that the user has asked for, whose replicas this node must locate.</summary>
     public void SetWantedModels(ImmutableSortedSet<Hash256> models) => _wanted = models;
 
     /// <summary>
@@ -87,8 +87,8 @@ internal sealed class CatalogueShardSubscriptionManager(
         replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
 
     /// <summary>
-    /// Finds the shards with too few subscribers able to store replicas. Does nothing just after startup, when other
-    /// nodes' subscriptions may not be known yet.
+    /// Finds the catalogue shards that too few nodes with free space follow. Does nothing just after startup, when
+    /// other nodes' subscriptions may not be known yet.
     /// </summary>
     private void FindUnderservedBuckets(Instant now)
     {

@@ -30,7 +30,7 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
 
     private TimingProfile Timings => records.Timings;
 
-    /// <summary>Whether a clone was seen within the last <see cref="TimingProfile.LeaseTtlMs"/>.</summary>
+    /// <summary>Whether another node used this node's key in the last <see cref="TimingProfile.LeaseTtlMs"/>.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
 
     /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
@@ -59,8 +59,8 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
     /// <summary>
-    /// Cancels any <see cref="AllowUntil"/> far in the future. Peers that share this node's time would have rejected
-    /// such records, so a new one must come from a clone.
+    /// Limits <see cref="AllowUntil"/> to about the current time, once peers confirm the clock. They would have
+    /// rejected this node's future-dated records, so any later record with its key must come from a clone.
     /// </summary>
     public void OnClockConfirmed(Instant now) =>
         _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);

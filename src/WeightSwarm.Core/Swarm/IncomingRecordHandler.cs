@@ -13,9 +13,10 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     // Stored catalogue entries that cannot be authorised yet, because a 0.1 daemon deleted the expired network rules.
     private readonly List<Record> _awaitingCharter = [];
 
-    /// <summary>Applies a new record from a peer.</summary>
-    /// <returns>Whether this node must republish all its records, because this one has its key but was not created by
-    /// this process.</returns>
+    /// <summary>
+    /// Applies a new record from a peer. Returns true if this node must republish all its records, because the record
+    /// was signed with this node's private key but not by this process.
+    /// </summary>
     public bool Apply(NewlyAcceptedRecord received, Instant now)
     {
         var record = received.Record;
@@ -81,7 +82,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>Handles a lease renewal. If it lists its author's node record, that record is applied again.</summary>
+    /// <summary>Treats a renewed node record as if it had just been published again.</summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -90,7 +91,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         parts.Gossip.Addresses.Learn(node, source, now);
     }
 
-    /// <summary>Handles a record this node published before restarting, which must be renewed or retracted.</summary>
+    /// <summary>Passes a record from this node's earlier run to the component that will renew or retract it.</summary>
     private void RestoreOwn(Record record)
     {
         if (record.Kind == RecordKind.Claim && !RecordBodyCodec.ReadClaim(record).Cancelled)
@@ -120,8 +121,8 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     }
 
     /// <summary>
-    /// Whether the subject of a down report refuted it, by publishing a node record within half a ping interval. A node
-    /// record dated later than that may come from a fast clock and really predate the report, so it does not count.
+    /// Whether a node that was reported down published a node record at most half a ping interval after the report.
+    /// Longer gaps do not count: the node's clock may be fast, and the record really older than the report.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&

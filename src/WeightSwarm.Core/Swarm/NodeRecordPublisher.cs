@@ -48,7 +48,7 @@ internal sealed class NodeRecordPublisher(
     /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
     public void Refute() => _mustRefute = true;
 
-    /// <summary>Republishes the record even if it is unchanged.</summary>
+    /// <summary>Makes the next update publish the node record, even if it is unchanged.</summary>
     public void Republish() => _published = null;
 
     /// <summary>Publishes the node record if it has changed.</summary>

@@ -81,8 +81,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
     }
 
     /// <summary>
-    /// Whether this node has peers outside its LAN, which see it at a public or proxy address rather than at the given
-    /// private one.
+    /// Whether some peer sees this node at a public address, or at a proxy's other than the one given.
     /// </summary>
     private bool HasPeersBeyond(IPAddress address) =>
         IsPublic(reachability.IPv4.ObservedAddress) || IsPublic(reachability.IPv6.ObservedAddress) ||

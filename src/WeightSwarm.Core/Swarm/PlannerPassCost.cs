@@ -17,8 +17,8 @@ internal static class PlannerPassCost
     private const long GapPerCost = 50;
 
     /// <summary>
-    /// Returns the minimum delay in milliseconds before an event may run the replication planner again. It grows with
-    /// the cost of the given plan, from one second up to the regular planning interval.
+    /// Returns the minimum delay in milliseconds before an extra planner pass. It grows with the estimated CPU time
+    /// that <paramref name="plan"/> took to compute, from one second up to the regular planning interval.
     /// </summary>
     public static long GetMinGapMs(SwarmView view, ReplicationPlan plan) => GetMinGapMs(
         view, view.Watched.Sum(model => (long)model.Entry.Slices),

@@ -42,7 +42,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.TimedHashChallengeEnded or CoreInput.FetchProgressChallengeEnded
         or CoreInput.DownloadOriginChecked);
 
-    /// <summary>Requests an extra pass if a record may add a model, or a source for a slice that had none.</summary>
+    /// <summary>Requests an extra pass if a record adds a model, or may offer a slice that nobody had.</summary>
     public void OnRecord(Record record)
     {
         if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;

@@ -28,7 +28,7 @@ internal sealed class RecordLeaseRenewer(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>Republishes this node's renewal records on the next tick, if it has any.</summary>
+    /// <summary>Renews this node's records on the next tick, if it has renewed any before.</summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
 

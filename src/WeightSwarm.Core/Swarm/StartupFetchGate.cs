@@ -26,8 +26,8 @@ internal sealed class StartupFetchGate(
     public bool IsSearchPending { get; set; }
 
     /// <summary>
-    /// Whether this node may start fetches. If the wall clock has jumped, as after system sleep, its streams may be
-    /// dead, so it waits for the quiet period to end even if it has reconciled.
+    /// Whether this node may start fetches. Synchronising with a peer normally ends the wait after startup early. After
+    /// a jump of the wall clock, as in system sleep, connections may be dead, so the node waits the full time.
     /// </summary>
     public bool IsOpen(Instant now) => trust.HasRecovered
         && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && clocks.JumpedMs is null);

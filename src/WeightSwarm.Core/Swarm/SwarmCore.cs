@@ -238,14 +238,13 @@ public sealed class SwarmCore
 
     /// <summary>
     /// The monotonic time at which to deliver a <see cref="CoreInput.BroadcastDue"/>; <see cref="long.MaxValue"/> for
-    /// never. The next tick would also do that work, but waiting for it delays a broadcast at every hop.
+    /// never. Without it, queued record ids wait for the next tick, which delays a broadcast at every hop.
     /// </summary>
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
 
     /// <summary>
-    /// Whether a tick is due at <paramref name="now"/>, which must not precede the last input. Also moves
-    /// <see cref="NextWakeMs"/> later if frames have postponed the pending work, as a peer's ping postpones the next
-    /// ping to that peer. Calling this is optional.
+    /// Recomputes <see cref="NextWakeMs"/>, which received frames may have postponed, and returns whether it has come.
+    /// <paramref name="now"/> must not precede the last input. Calling this is optional; it avoids needless ticks.
     /// </summary>
     public bool IsDue(Instant now) => _wake.IsDue(now);
 
@@ -254,7 +253,7 @@ public sealed class SwarmCore
     /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
     /// <summary>
-    /// Returns how many bytes of the reader cache can be evicted, are in use, or must be kept. Slices that
+    /// Returns how many of the bytes cached for HTTP clients can be evicted, are in use, or must be kept. Slices that
     /// <paramref name="read"/> needs are not counted.
     /// </summary>
     public CacheSpaceBreakdown GetCacheSpace(SliceReadRequest read) =>
@@ -345,7 +344,7 @@ public sealed class SwarmCore
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
     /// <summary>
-    /// Explains why this node is too slow or poorly connected to assess others; null if it is healthy.
+    /// Explains why this node is too slow or poorly connected to tell who is offline; null if it is not.
     /// </summary>
     public string? DegradedReason => _parts.Health.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock may be wrong; null if there is no sign of that.</summary>
@@ -362,15 +361,15 @@ public sealed class SwarmCore
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
-    /// <summary>Whether fetches wait only for the search for replicas on disk that follows startup.</summary>
+    /// <summary>Whether fetching could start, were it not for the startup scan for replicas on disk.</summary>
     public bool AwaitsFolderSearch =>
         _parts.FetchGate is { IsReconciled: true, IsSearchPending: true } && _parts.Health.IsQuiet(Now);
-    /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
+    /// <summary>Whether peers have confirmed this node's wall clock since it was last set.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
-    /// Whether this node is up to date enough to re-sign records unattended. That requires peers to confirm its clock,
-    /// and a completed reconciliation. Two ping intervals must have passed since then and since any clock jump, so that
-    /// other peers had time to dispute the clock or send missed records.
+    /// Whether this node is up to date enough to renew catalogue records automatically. Peers must confirm its clock.
+    /// Two ping intervals must have passed since a completed reconciliation and since any clock jump, so that other
+    /// peers had time to dispute the clock or send missed records.
     /// </summary>
     public bool IsCaughtUp
     {

@@ -7,13 +7,13 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>Computes when the <see cref="SwarmCore"/> next needs a tick, so that idle ticks can be skipped.</summary>
 internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler plan, AuditCoordinator audits)
 {
-    /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
+    /// <summary>What must happen before <see cref="NextMs"/> is reliable again.</summary>
     private enum TickUrgency
     {
         None,
-        /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
+        /// <summary>A deadline may now be earlier, so all deadlines must be recomputed.</summary>
         Recheck,
-        /// <summary>The due times are unknown until a tick has run.</summary>
+        /// <summary>A tick must run, because only that can determine the new deadlines.</summary>
         Tick,
     }
 
@@ -35,8 +35,8 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
     }
 
     /// <summary>
-    /// Notes that a new record may make periodic work due sooner. Most records force a tick. For a peer's holding,
-    /// fetch claim or audit report, it is enough to recheck the due times.
+    /// Notes that a new record may make periodic work due sooner. Most records require an immediate tick. If a peer
+    /// only reports stored slices, a fetch or audits, it is enough to recompute the deadlines.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -80,8 +80,8 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         : TickUrgency.Tick;
 
     /// <summary>
-    /// Whether the input is a reconciliation message that may have made another reconciliation due soon. That happens
-    /// when one is deferred or runs out of rounds, or when either node is in sharded mode.
+    /// Whether the input is a reconciliation message that may have scheduled an early reconciliation, which is possible
+    /// whenever one is pending or this node follows only some catalogue shards.
     /// </summary>
     private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);

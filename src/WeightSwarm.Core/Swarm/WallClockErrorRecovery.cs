@@ -15,7 +15,7 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
 
     /// <summary>
     /// Returns how far the wall clock is behind the timestamps of stored records. Returns 0 if it is not behind, if
-    /// peers confirm it, or if the node has been running for more than a day.
+    /// peers agree with the clock, or if the node has been running for more than a day.
     /// </summary>
     public long GetBehindMs(Instant now) =>
         _newestStoredMs - now.UnixMs > parts.Records.ClockSkewMs && now.MonotonicMs - _startedMs < ReportBehindForMs
@@ -69,8 +69,8 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
     }
 
     /// <summary>
-    /// Rewinds this node's clock-based record sequence numbers if they are in the future. If the clock is actually
-    /// behind, peers ignore the lower numbers until the clock is corrected.
+    /// Rewinds this node's sequence number, which follows the clock, if it is in the future. Should the clock be the
+    /// one that is wrong, peers ignore this node's new records until the clock is corrected.
     /// </summary>
     private bool TryRewind(Instant now)
     {
@@ -82,8 +82,8 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
     }
 
     /// <summary>
-    /// Republishes this node's records after a clock error, since peers may have rejected them. A record dated in the
-    /// future is replaced as soon as it is removed; otherwise a peer could send back an older version in between.
+    /// Republishes this node's records after a clock error, since peers may have rejected them. Each future-dated
+    /// record is removed and replaced in one step, so that a peer cannot restore an older version meanwhile.
     /// </summary>
     private void Republish(Instant now)
     {

@@ -50,9 +50,7 @@ internal sealed class FailureDetector(
     /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
     public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
 
-    /// <summary>
-    /// Restores an up or down report published before a restart, so that it can be renewed or withdrawn.
-    /// </summary>
+    /// <summary>Restores an up or down report from before a restart, so that it can be renewed or withdrawn.</summary>
     public void Restore(NodeId subject, bool down) =>
         (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
 
@@ -125,10 +123,7 @@ internal sealed class FailureDetector(
         return _idleUntilMs == long.MinValue ? now.MonotonicMs : due;
     }
 
-    /// <summary>
-    /// Returns the monotonic time at which <see cref="Update"/> is next due if no more frames arrive. Call after a
-    /// tick.
-    /// </summary>
+    /// <summary>Returns when <see cref="Update"/> is next due if no more frames arrive. Call after a tick.</summary>
     public long GetNextDueMs(TimingProfile timings, Instant now) => _dueMs = FindDueMs(timings, now);
 
     private long FindDueMs(TimingProfile timings, Instant now)

@@ -20,10 +20,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 
     private readonly record struct NodeDownVote(long SinceMs, long CastMs);
 
-    /// <summary>
-    /// Increases whenever <see cref="GetAbsentSinceMs"/> may give a different result for the same monitors. The passing
-    /// of time alone never changes a result.
-    /// </summary>
+    /// <summary>Increases whenever a node's liveness may have changed. Time passing alone never changes it.</summary>
     public long Version { get; private set; }
 
     /// <summary>Nodes that seem silent to this node or to one of their monitors. All others are online.</summary>
@@ -82,8 +79,8 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     }
 
     /// <summary>
-    /// Returns when a node went offline, or null if it is online. This node's own vote counts once, whether or not it
-    /// is in <paramref name="monitors"/>.
+    /// Returns when a quorum of a node's monitors found it down, or null if it is online. This node's own observation
+    /// counts once towards the quorum, whether or not it is in <paramref name="monitors"/>.
     /// </summary>
     public long? GetAbsentSinceMs(NodeId node, IEnumerable<NodeId> monitors)
     {

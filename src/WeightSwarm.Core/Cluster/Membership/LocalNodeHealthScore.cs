@@ -12,14 +12,12 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// </summary>
 internal sealed class LocalNodeHealthScore
 {
-    /// <summary>The node is degraded when its health score is this or higher.</summary>
+    /// <summary>The score at which this node becomes degraded. Higher scores are worse.</summary>
     public const int DegradedScore = 3;
 
     private const int MaxScore = 8;
 
-    /// <summary>
-    /// Minimum number of nodes that this node must monitor before it blames itself for their silence.
-    /// </summary>
+    /// <summary>This node blames itself for its peers' silence only if it monitors at least this many.</summary>
     private const int MinSubjects = 4;
 
     private int _score;
@@ -30,14 +28,13 @@ internal sealed class LocalNodeHealthScore
     public string Reason { get; private set; } = "";
 
     /// <summary>
-    /// Whether fewer than half of the nodes that this node monitors respond. A frame from any of them may end this.
+    /// Whether fewer than half of the nodes that this node monitors respond. Any received frame may change that.
     /// </summary>
     public bool IsIsolated => _isolatedSinceMs is not null;
 
     public int GetScore(Instant now, TimingProfile timings) =>
         Math.Min(MaxScore, GetDecayedScore(now, timings) + GetIsolationScore(now, timings));
 
-    /// <summary>Records that the event loop ran late.</summary>
     public void OnLag(long byMs, Instant now, TimingProfile timings)
     {
         if (byMs < timings.LagMs) return;

@@ -53,8 +53,8 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     }
 
     /// <summary>
-    /// Admits the existing members without probation when the network switches to
-    /// <see cref="FailureDomainRule.Subnet"/>. Their ages are unknown, because the previous rule does not track them.
+    /// Trusts the existing members immediately when the network switches to <see cref="FailureDomainRule.Subnet"/>,
+    /// because nobody recorded how long they have been members.
     /// </summary>
     public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
     {
@@ -68,7 +68,6 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         }
     }
 
-    /// <summary>Handles a member's first or updated node record.</summary>
     public void OnNodeRecord(NodeId node, IReadOnlyList<IPAddress> addresses, Instant now)
     {
         _joinedMs ??= now.MonotonicMs;
@@ -80,9 +79,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         if (IsOpen) _caps.Join(node, addresses);
     }
 
-    /// <summary>
-    /// Removes an expired member, and returns the members that now fit in its address ranges' limits.
-    /// </summary>
+    /// <summary>Removes an expired member, and returns the waiting nodes that are admitted in its place.</summary>
     public IReadOnlyList<NodeId> OnLeft(NodeId node)
     {
         _members.Remove(node);

@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// <summary>How long to wait before a peer counts as silent. Longer when this node is unhealthy.</summary>
 internal sealed class PeerSilenceTimeout
 {
-    /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
+    /// <summary>How slow or poorly connected this node is, from 0 (healthy) to 8 (worst).</summary>
     public int Health { get; set; }
 
     public long GetSilenceMs(TimingProfile timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);

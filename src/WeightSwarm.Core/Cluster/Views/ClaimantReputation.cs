@@ -4,17 +4,15 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Rates how reliably other nodes fulfil their fetch claims. A claim stops others from fetching its slice, so a false
-/// one delays repairs. It is kept if its author ends up storing the slice. It is broken if another node copies the
-/// slice while the author makes no progress on any fetch. The slice was then clearly available, so no node is blamed
-/// for a dead source or for fetching slices one at a time.
+/// Rates how reliably other nodes fulfil their fetch claims (announcements that they are downloading a slice). A claim
+/// stops others from fetching its slice, so a false one delays repairs.
 /// </summary>
-/// <remarks>
-/// Each node starts with eight kept claims. If it keeps fewer than four in five, it is unreliable: its claims are
-/// ignored, and other nodes no longer wait for it to claim a slice first. That ends when kept claims restore the ratio,
-/// or when it makes a claim at least a day (the longest claim timeout) after its last broken one. That delay doubles
-/// each time the node becomes unreliable, up to 32 days.
-/// </remarks>
+/// <remarks>A claim is fulfilled if its author ends up storing the slice. It is broken if another node copies the slice
+/// while the author makes no progress on any fetch, so no node is blamed for a dead source or for fetching slices one
+/// at a time. Each node starts with credit for eight fulfilled claims. If it fulfils fewer than four in five, it is
+/// unreliable: its claims are ignored, and other nodes no longer wait for it to claim a slice first. That ends when the
+/// ratio recovers, or when it makes a claim at least a day (the longest claim timeout) after its last broken one. That
+/// delay doubles each time the node becomes unreliable, up to 32 days.</remarks>
 internal sealed class ClaimantReputation
 {
     private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
@@ -39,9 +37,7 @@ internal sealed class ClaimantReputation
 
     public bool IsUnreliable(NodeId node) => _histories.GetValueOrDefault(node).IsPoor;
 
-    /// <summary>
-    /// Makes an unreliable node reliable again if its penalty has run out, and returns whether it did.
-    /// </summary>
+    /// <summary>Makes an unreliable node reliable again if its penalty has run out; returns whether it did.</summary>
     public bool TryForgive(NodeId node, TimingProfile timings, long nowMs)
     {
         var history = _histories.GetValueOrDefault(node);
@@ -61,19 +57,19 @@ internal sealed class ClaimantReputation
     public void RecordProof(NodeId node, long nowMs) =>
         _histories[node] = _histories.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
-    /// <summary>Ignores a node's progress reports until it next supplies a valid proof.</summary>
+    /// <summary>Ignores the download progress that a node reports until it proves some with a Merkle proof.</summary>
     public void RecordMissingProof(NodeId node) =>
         _histories[node] = _histories.GetValueOrDefault(node) with { OwesProof = true };
 
-    /// <summary>Whether none of the node's claims has made progress within the timeout.</summary>
+    /// <summary>Whether none of the node's announced downloads has made progress within the timeout.</summary>
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
         _histories.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
-    /// <summary>Counts a fulfilled claim; returns true if <see cref="IsUnreliable"/> changed.</summary>
+    /// <summary>Counts a download that the node completed; true if <see cref="IsUnreliable"/> changed.</summary>
     public bool RecordKept(NodeId node, long nowMs) =>
         Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
-    /// <summary>Counts a broken claim; returns true if <see cref="IsUnreliable"/> changed.</summary>
+    /// <summary>Counts a download that the node abandoned; true if <see cref="IsUnreliable"/> changed.</summary>
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 

@@ -22,20 +22,20 @@ public sealed class DownloadOriginVerdict
         ImmutableArray<DownloadOriginVote> watchers, UpstreamCheckResult? verdict) =>
         (Watchers, Verdict) = (watchers, verdict);
 
-    /// <summary>The value for a model whose download origin no node has checked.</summary>
+    /// <summary>The verdict for a model whose download URL no node has checked.</summary>
     public static DownloadOriginVerdict Unwatched { get; } = new([], null);
 
-    /// <summary>The reports of the voting nodes, lowest score first.</summary>
+    /// <summary>The reports from which the verdict was computed, ordered by <see cref="ComputeScore"/>.</summary>
     public ImmutableArray<DownloadOriginVote> Watchers { get; }
 
-    /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
+    /// <summary>What most <see cref="Watchers"/> found at the download URL; null if none is conclusive.</summary>
     public UpstreamCheckResult? Verdict { get; }
 
-    /// <summary>Whether the download origin no longer serves the model unchanged.</summary>
+    /// <summary>Whether the model has changed or vanished at the URL that it was downloaded from.</summary>
     public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
 
     /// <summary>
-    /// Ranks a holder for checking a model's download origin; lowest first, and the same on all nodes.
+    /// Scores a node that stores a model. The nodes with the lowest scores check the model's download URL.
     /// </summary>
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
         Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);

@@ -48,12 +48,12 @@ internal readonly record struct FetchClaimProgress(long StartedMs, int Best, lon
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
 
-    /// <summary>Returns a copy in which the claim is cancelled or expired.</summary>
+    /// <summary>Marks the fetch as ended, because its announcement was cancelled or has expired.</summary>
     public FetchClaimProgress AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
 
     /// <summary>
-    /// Returns a copy in which progress must be proven, and the claim times out within half of
-    /// <paramref name="ttlMs"/>.
+    /// Requires Merkle proofs for further download progress, and leaves at most half of <paramref name="ttlMs"/> for
+    /// it.
     /// </summary>
     public FetchClaimProgress AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with
@@ -61,10 +61,7 @@ internal readonly record struct FetchClaimProgress(long StartedMs, int Best, lon
             Proof = new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false),
         };
 
-    /// <summary>
-    /// Returns a copy in which these parts, reported at <paramref name="reportedAtMs"/>, count as proven because a
-    /// block sampled from them was.
-    /// </summary>
+    /// <summary>Marks parts of the slice, reported at <paramref name="reportedAtMs"/>, as proven.</summary>
     public FetchClaimProgress WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with
         {

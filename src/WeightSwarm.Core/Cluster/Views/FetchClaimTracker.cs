@@ -17,7 +17,7 @@ internal sealed class FetchClaimTracker(NodeId self)
 
     public ClaimantReputation Reputation { get; } = new();
 
-    /// <summary>Applies a claim record. Returns true if that ended its author's rating as unreliable.</summary>
+    /// <summary>Applies a node's announcement of a fetch; true if the node has now stopped being unreliable.</summary>
     public bool Apply(GossipedModelRecords model, Record record, TimingProfile timings, Instant now)
     {
         var body = RecordBodyCodec.ReadClaim(record);
@@ -36,7 +36,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return Reputation.TryForgive(record.Author, timings, now.MonotonicMs);
     }
 
-    /// <summary>Ends a claim that was cancelled or has expired.</summary>
+    /// <summary>Ends a fetch whose announcement was cancelled or has expired.</summary>
     public static void End(GossipedModelRecords model, Record record, Instant now)
     {
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
@@ -45,9 +45,9 @@ internal sealed class FetchClaimTracker(NodeId self)
     }
 
     /// <summary>
-    /// Updates the fetch history when a node reports newly stored model slices. Its own fetches of those slices count
-    /// as completed. Other nodes' stalled fetches of them count as abandoned. Returns the nodes that became, or stopped
-    /// being, unreliable.
+    /// Rates the announced fetches of the slices that <paramref name="holder"/> has newly stored: the holder's count as
+    /// completed, and other nodes' stalled ones as abandoned. Returns the nodes for which
+    /// <see cref="ClaimantReputation.IsUnreliable"/> changed.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
         GossipedModelRecords model, NodeId holder, V1.Holding? before, V1.Holding after, TimingProfile timings,
@@ -95,7 +95,6 @@ internal sealed class FetchClaimTracker(NodeId self)
         return next;
     }
 
-    /// <summary>Whether a fetch of a model slice has failed, stalled or exceeded the maximum fetch time.</summary>
     private bool IsAbandoned(FetchClaimProgress attempt, NodeId author, TimingProfile timings, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
@@ -116,7 +115,6 @@ internal sealed class FetchClaimTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) =>
         holding is not null && RecordBodyCodec.HasSlice(holding.Verified, slice);
 
-    /// <summary>Copies this node's own assessment of a fetch into the claim.</summary>
     private static FetchClaim WithAcceptedProgress(
         FetchClaim claim, FetchClaimProgress attempt) => claim with
         {

@@ -8,7 +8,7 @@ internal sealed class GossipedModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The active fetch claims.</summary>
+    /// <summary>The downloads of the model's slices that nodes have announced and not yet ended.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimProgress> Attempts { get; } = [];

@@ -9,8 +9,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// The network's members, meaning the nodes with an unexpired node record. Caches a view of each member until it
-/// changes. The hash table's <paramref name="salt"/> must be unknown to anyone generating node keys.
+/// The network's members, meaning the nodes with an unexpired node record, and a cached snapshot of each.
+/// <paramref name="salt"/> salts the lookup by node id, and must be unknown to anyone generating node keys.
 /// </summary>
 internal sealed class MemberTable(NodeId self, ulong salt)
 {
@@ -35,7 +35,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member joins, leaves, or gains or loses its address.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Increases whenever a member leaves or loses its address.</summary>
+    /// <summary>A change counter that increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
     /// <summary>
@@ -106,8 +106,8 @@ internal sealed class MemberTable(NodeId self, ulong salt)
 
     /// <summary>
     /// Returns a snapshot of each admitted member. <paramref name="absentSinceMs"/> gives the monotonic time at which a
-    /// node went offline, or null. <paramref name="suspects"/> must include every node that may be offline, because
-    /// other nodes' snapshots are reused.
+    /// node went offline, or null. <paramref name="suspects"/> must include every node that may be offline; the rest
+    /// keep their cached snapshots.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, ClaimantReputation claims)

@@ -11,9 +11,8 @@ public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Tick
 }
 
 /// <summary>
-/// A node's place in the queue of those that want to delete their replicas of one slice, on which all nodes agree.
-/// <paramref name="IssuedMs"/> is when it announced the deletion, as a Unix time by its own clock. The node id breaks
-/// ties.
+/// A node's place in the queue of nodes that want to delete their replicas of one slice. All nodes agree on the order:
+/// first by <paramref name="IssuedMs"/>, the Unix time of the announcement by the node's own clock, then by node id.
 /// </summary>
 public readonly record struct ReplicaDeletionTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaDeletionTicket>
 {

@@ -25,8 +25,7 @@ public sealed record SwarmView
     /// </summary>
     public required Hash256 EpochSalt { get; init; }
     /// <summary>
-    /// The number of the period in which <see cref="EpochSalt"/> applies; the daemon always uses 0. Of two competing
-    /// fetch claims, the one from the earlier epoch wins.
+    /// The number of times that <see cref="EpochSalt"/> has been rotated; the daemon never rotates it.
     /// </summary>
     public ulong Epoch { get; init; }
     /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
@@ -101,7 +100,7 @@ public sealed record NetworkMemberSnapshot
     /// <summary>When this new member becomes trusted, on the local monotonic clock; null if it need not wait.</summary>
     public long? ProbationEndMs { get; init; }
 
-    /// <summary>Whether the member has broken so many fetch claims that its claims are ignored.</summary>
+    /// <summary>Whether the member's announced fetches are ignored, because it has abandoned too many.</summary>
     public bool BreaksClaims { get; init; }
 
     /// <summary>Whether the member is still too new to be trusted.</summary>
@@ -136,9 +135,9 @@ public sealed record ModelReplicationSnapshot(
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
-    /// Returns the replica target per slice. If the model has changed or vanished at its download origin, the target
-    /// rises by a third, rounded up and capped at two replicas. The cap exists because older daemons keep the normal
-    /// target: they would delete any further replicas as surplus, and other nodes would keep refetching them.
+    /// Returns the replica target per slice. If the model has changed or vanished at its download origin, a third is
+    /// added, rounded up. At most two replicas are added, because older daemons keep the normal target: they would
+    /// delete any further replicas as surplus, and other nodes would keep refetching them.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -177,15 +176,15 @@ public sealed record FetchClaim(
     /// <summary>When this fetch attempt was first seen, on the local monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
-    /// <summary>Whether the fetching node has been challenged, so that only proven progress counts.</summary>
+    /// <summary>Whether the fetching node must back its reported progress with Merkle proofs, or time out.</summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>Whether the fetching node failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }
 
     /// <summary>
-    /// Whether this claim beats another for the same slice. Compares (epoch, score, node id), lowest first, so there
-    /// are no ties and all nodes agree.
+    /// Whether this node, rather than the other, should fetch the slice that both announced. The lowest
+    /// (<see cref="Epoch"/>, <see cref="Score"/>, <see cref="Node"/>) wins, so there are no ties and all nodes agree.
     /// </summary>
     public bool IsBetterThan(FetchClaim other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;

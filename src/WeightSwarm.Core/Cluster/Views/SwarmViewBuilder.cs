@@ -140,13 +140,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal FetchClaimProgress? FindAttempt(ReplicaKey claim) => _models.TryGetValue(claim.Model, out var records) &&
         records.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>Requires Merkle proofs for a fetch claim's further progress.</summary>
+    /// <summary>Ignores the progress that a node reports for a download unless it supplies Merkle proofs.</summary>
     internal void RequireProof(ReplicaKey claim, long ttlMs, Instant now) =>
         ChangeClaim(claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
-    /// Accepts the parts that a node reported at <paramref name="reportedAtMs"/>, because it proved a block sampled
-    /// from them.
+    /// Accepts the downloaded parts of a slice that a node reported at <paramref name="reportedAtMs"/>. Call after the
+    /// node has sent a valid Merkle proof for a random block in them.
     /// </summary>
     internal void OnProven(ReplicaKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
@@ -154,7 +154,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         ChangeClaim(claim, attempt => attempt.WithProof(proven, reportedAtMs));
     }
 
-    /// <summary>Records that a node gave no conclusive answer when asked to prove its fetch progress.</summary>
+    /// <summary>Records that a node did not conclusively prove that it has the data it reported downloading.</summary>
     internal void OnUnproven(ReplicaKey claim) => _claims.Reputation.RecordMissingProof(claim.Holder);
 
     /// <summary>Records that a node fetching a model slice failed to prove the progress that it reported.</summary>
@@ -186,8 +186,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Invalidates all models' snapshots if any curator has a storage budget, because one changed entry can move the
-    /// curator's other entries over or under that budget.
+    /// Discards every cached <see cref="ModelReplicationSnapshot"/> if a curator may add only a limited number of
+    /// bytes, because one changed entry can move its other entries over or under that limit.
     /// </summary>
     private void InvalidateBudgets()
     {
@@ -195,7 +195,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
-    /// <summary>Invalidates all models' snapshots after the curators or their budgets change.</summary>
     private void InvalidateEntries()
     {
         _curation = null;
@@ -220,9 +219,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         Version++;
     }
 
-    /// <summary>
-    /// Returns the records about a record's model for the caller to change, and discards its snapshot.
-    /// </summary>
+    /// <summary>Returns the state of the model that a record is about, and marks it as changed.</summary>
     private GossipedModelRecords GetForUpdate(Record record)
     {
         var model = RecordBodyCodec.GetModel(record);

@@ -47,8 +47,8 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     public int TriedCount => _tried.Count;
 
     /// <summary>
-    /// Adds an address to the new table; returns false if its slot is occupied. <paramref name="source"/> is the peer
-    /// that supplied the address; if it is null, the address counts as its own source.
+    /// Adds an untried address; returns false if the slot that it hashes to is occupied. <paramref name="source"/> is
+    /// the peer that supplied the address; if it is null, the address counts as its own source.
     /// </summary>
     public bool Add(T entry, IPAddress? source)
     {

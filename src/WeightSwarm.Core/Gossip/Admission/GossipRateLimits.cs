@@ -32,7 +32,7 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Announced { get; init; }
     public required TokenBucketRate Requested { get; init; }
     public required TokenBucketRate Reconciled { get; init; }
-    /// <summary>Rate limit for reconciling single catalogue shards, of which two nodes may share up to 64.</summary>
+    /// <summary>Rate limit for per-shard reconciliation messages; higher, as two nodes may share 64 shards.</summary>
     public required TokenBucketRate ReconciledBuckets { get; init; }
     /// <summary>
     /// Rate limit for a peer's requests for model metadata, proofs of possession, reverse connections and tunnels.
@@ -45,9 +45,9 @@ internal sealed record GossipRateLimits
     /// may have been superseded.
     /// </summary>
     public required TokenBucketRate Promises { get; init; }
-    /// <summary>Rate limit per author for record kinds that it publishes once per model, slice or node.</summary>
+    /// <summary>Rate limit per author for the kinds of record that exist once per model, slice or node.</summary>
     public required TokenBucketRate HighVolumeKind { get; init; }
-    /// <summary>Rate limit per author for the remaining record kinds, such as its node record.</summary>
+    /// <summary>Rate limit per author for rarely published kinds of record, such as node records.</summary>
     public required TokenBucketRate LowVolumeKind { get; init; }
     /// <summary>
     /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each

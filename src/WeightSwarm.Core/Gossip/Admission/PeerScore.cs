@@ -57,7 +57,7 @@ internal sealed class PeerScore
         else _minor = Math.Min(_minor + Point, MaxMinor);
     }
 
-    /// <summary>Restores a negative score after a restart, but never one low enough for a ban.</summary>
+    /// <summary>Restores a negative score after a restart, clamped to just above the level that causes a ban.</summary>
     public void Restore(int points, long nowMs)
     {
         Decay(nowMs);

@@ -26,10 +26,8 @@ internal sealed class PeerScoreTracker
     public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(long nowMs) =>
         _peers.Select(p => (p.Key, p.Value.GetPoints(nowMs))).Where(p => p.Item2 < 0);
 
-    /// <summary>Credits a peer for being the first to deliver a record.</summary>
     public void RecordDelivery(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).RecordDelivery(nowMs);
 
-    /// <summary>Records a violation and returns the peer's new status.</summary>
     public PeerRestrictionLevel RecordViolation(NodeId peer, ProtocolViolation violation, long nowMs)
     {
         _violations[violation] = _violations.GetValueOrDefault(violation) + 1;
@@ -52,8 +50,8 @@ internal sealed class PeerScoreTracker
     }
 
     /// <summary>
-    /// Frees table space by forgetting peers not seen for a day. If there are none, it forgets the best scores, so that
-    /// an attacker cannot flush out a bad one.
+    /// Evicts the peers not seen for a day or, if there are none, those with the best scores. An attacker thus cannot
+    /// erase a bad score by filling the table.
     /// </summary>
     private void Evict(long nowMs)
     {

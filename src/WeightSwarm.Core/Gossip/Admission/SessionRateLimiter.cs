@@ -18,10 +18,10 @@ internal sealed class SessionRateLimiter
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? GossipRateLimits.BulkFrameBytes : GossipRateLimits.FrameBytes;
 
-    /// <summary>Exempts requested records from the limits, plus one lease renewal that each may depend on.</summary>
+    /// <summary>Exempts requested records from the rate limits, allowing one lease renewal for each.</summary>
     public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
-    /// <summary>Exempts as many records, with their lease renewals, as one reconciliation message can elicit.</summary>
+    /// <summary>Exempts from the rate limits the largest possible reply to one reconciliation message.</summary>
     public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Reconciles subsets of the records (scopes) with peers. A sharded node reconciles each of its catalogue shards with
-/// other subscribers; an unsharded node answers for whichever scope a peer asks about.
+/// Reconciles subsets of the records, called scopes, with peers. A node that follows only some catalogue shards
+/// reconciles each with its other subscribers. A node that follows all of them only answers such requests.
 /// </summary>
 internal sealed class CatalogueShardReconciler(
     GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
@@ -26,7 +26,7 @@ internal sealed class CatalogueShardReconciler(
     private TimingProfile Timings => records.Timings;
 
     /// <summary>
-    /// Frees the per-shard indexes once they are unused. An unsharded node needs them only for peers.
+    /// Frees the per-shard indexes that were built to answer peers, once no peer has asked for a while.
     /// </summary>
     public void ForgetScopes(Instant now)
     {
@@ -43,7 +43,7 @@ internal sealed class CatalogueShardReconciler(
                 ReconcileBuckets(session, now);
     }
 
-    /// <summary>Handles a message for any scope but <see cref="AntiEntropy.MainScope"/>, such as one shard.</summary>
+    /// <summary>Handles a reconciliation message about a subset of the records, such as one catalogue shard.</summary>
     public ProtocolViolationReport? OnReconcile(GossipSession session, V1.Reconcile message, Instant now)
     {
         session.UsedMs = now.MonotonicMs;

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Tracks the catalogue shards that this node subscribes to. A shard is "watched" once its holding records have had
-/// time to arrive; only then does the node count and repair its models' replicas. In a small network the catalogue is
-/// not sharded, and the node watches all of it.
+/// Tracks the catalogue shards that this node subscribes to. A shard is "watched" once this node has had time to learn
+/// who stores the shard's models; only then does it count and repair their replicas. In a small network the catalogue
+/// is not sharded, and the node watches all of it.
 /// </summary>
 internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRules rules, long startedMs)
 {
@@ -47,14 +47,14 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
 
-    /// <summary>The shards for which <see cref="IsWatched"/> is true; null for the whole catalogue.</summary>
+    /// <summary>The shards whose replica counts are reliable on this node; null for the whole catalogue.</summary>
     public IReadOnlySet<int>? Watched =>
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether to enter sharded mode, which a node always does above <see cref="CatalogueShardingRules.Above"/>
-    /// members. From <see cref="CatalogueShardingRules.Below"/> members, it also follows a sharded majority, unless it
-    /// has left sharded mode before.
+    /// Whether to enter sharded mode. A node does so above <see cref="CatalogueShardingRules.Above"/> members. If it
+    /// has never left sharded mode, <see cref="CatalogueShardingRules.Below"/> members are enough once most are
+    /// sharded.
     /// </summary>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
@@ -63,8 +63,8 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
     public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;
 
     /// <summary>
-    /// Enters sharded mode and subscribes to the given shards, most important first. They are watched immediately if
-    /// this node already had their records.
+    /// Enters sharded mode and subscribes to the given shards, most important first. Their replica counts are reliable
+    /// immediately if this node already had their records.
     /// </summary>
     public void Shard(IEnumerable<int> wanted, TimingProfile timings, Instant now)
     {
@@ -78,7 +78,7 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
     }
 
     /// <summary>
-    /// Leaves sharded mode. The other shards become watched once their records have had time to arrive.
+    /// Leaves sharded mode. Newly followed shards are ignored until their records had time to arrive.
     /// </summary>
     public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 
@@ -102,7 +102,7 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
         if (_buckets.TryGetValue(bucket, out var subscription)) subscription.IsReconciled = true;
     }
 
-    /// <summary>Marks shards as watched once their records have had time to arrive; true if any changed.</summary>
+    /// <summary>Starts to rely on the shards subscribed to long enough ago; true if there were any.</summary>
     public bool UpdateWatched(TimingProfile timings, Instant now)
     {
         var changed = false;

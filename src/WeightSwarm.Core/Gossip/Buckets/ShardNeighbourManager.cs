@@ -16,7 +16,8 @@ internal sealed class ShardNeighbourManager(
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
     /// <summary>
-    /// Drops links that no shard needs, and adds missing ones, starting with the shards that have the fewest.
+    /// Drops the gossip neighbours that were kept for a shard and no longer share one with this node. Seeks new ones,
+    /// starting with the shards that have the fewest.
     /// </summary>
     /// <returns>Whether links are still missing.</returns>
     public bool Update(Instant now)
@@ -69,7 +70,7 @@ internal sealed class ShardNeighbourManager(
         return isLacking;
     }
 
-    /// <summary>Returns the subscribed catalogue shards that have too few links, fewest first.</summary>
+    /// <summary>Returns the subscribed shards that too few gossip neighbours share, fewest first.</summary>
     private List<(int Links, int Bucket)> FindUnderlinked()
     {
         if (sessions.All.Count(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];

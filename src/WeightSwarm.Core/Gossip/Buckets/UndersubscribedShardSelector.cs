@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Finds catalogue shards that need this node as a subscriber. A shard needs twice as many usable subscribers as the
-/// replica target, so that some node can take missing slices even after a few departures or for a large model. A
-/// subscriber is usable if it is online, trusted and has space for a slice. The usable nodes with the lowest
+/// Finds the catalogue shards that too few nodes follow, and that this node should therefore subscribe to. Only nodes
+/// that are online, trusted and have space for a slice count. A shard needs twice as many as the replica target, which
+/// leaves a margin for departures and large models. The nodes with the lowest
 /// <see cref="CatalogueShard.Score(NodeId, int)"/> fill any gap; each node works this out for itself.
 /// </summary>
 internal static class UndersubscribedShardSelector

@@ -32,8 +32,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     public ImmutableArray<IPAddress> LanAddresses { get; private set; } = [];
 
     /// <summary>
-    /// The private address that a peer on the internet reported for this node; null if none did. It belongs to a proxy
-    /// on the peer's side, as in some container setups.
+    /// The private address at which a peer on the internet claims to see this node; null if none does. It is really the
+    /// address of a proxy in front of that peer, as in some container setups.
     /// </summary>
     public IPAddress? ProxyAddress { get; private set; }
 
@@ -46,7 +46,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
 
     public AddressFamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
 
-    /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
+    /// <summary>Records the address at which a peer sees this node. A new one resets its reachability.</summary>
     public void OnAddressObserved(GossipSession session, IPAddress address)
     {
         if (!IpAddressPrefix.IsPublic(address))

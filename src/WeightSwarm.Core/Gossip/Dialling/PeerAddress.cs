@@ -11,7 +11,7 @@ internal enum PeerTrustLevel
     None,
     /// <summary>The node is a member and is not on probation.</summary>
     Known,
-    /// <summary>This node dialled the address successfully before it last restarted.</summary>
+    /// <summary>This node dialled the address successfully in an earlier run.</summary>
     Reached,
     /// <summary>Before the last restart, the peer was one of this node's longest-connected gossip neighbours.</summary>
     Anchor,

@@ -137,10 +137,7 @@ internal sealed class PeerAddressDirectory(
         if (!kept || address.IsBogus) Forget(address);
     }
 
-    /// <summary>
-    /// Records which node is at an address, so that it is not dialled again while connected. An invite lists only
-    /// addresses.
-    /// </summary>
+    /// <summary>Records which node answered at an address, so that it is not dialled again while connected.</summary>
     public void OnConnected(IPEndPoint endPoint, NodeId peer)
     {
         if (Find(endPoint) is { } address) SetPeer(address, peer);

@@ -8,10 +8,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
-/// Chooses which peers to dial: first the nodes that monitor this node, then candidates for gossip neighbours. All
-/// incoming links might belong to one attacker, so at least two neighbours must be trusted nodes that this node dialled
-/// itself, chosen by highest <see cref="PeerTrustLevel"/>. Where possible, no two neighbours share an IPv4 /16 or IPv6
-/// /32.
+/// Chooses which peers to dial: first the nodes that monitor this node, then candidates for gossip neighbours. An
+/// attacker could open every incoming connection, so this node dials at least two neighbours itself, preferring the
+/// highest <see cref="PeerTrustLevel"/>. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
@@ -19,7 +18,7 @@ internal sealed class PeerDialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>Caches that all monitors are connected. Valid until the monitors change or a stream closes.</summary>
+    /// <summary>This node's monitors and the count of closed streams, when all monitors were last connected.</summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -75,7 +74,6 @@ internal sealed class PeerDialler(
         address.Dialling || IsConnected(address) ? long.MaxValue
         : IsBlocked(address, now) ? now.MonotonicMs + records.Timings.ProbeMs : address.NotBeforeMs;
 
-    /// <summary>Whether any of the nodes that monitor this node is not connected.</summary>
     private bool HasUnconnectedMonitor()
     {
         var monitors = members.OwnMonitors;
@@ -85,7 +83,7 @@ internal sealed class PeerDialler(
         return false;
     }
 
-    /// <summary>Chooses an address to dial in order to gain a neighbour; null if there is none.</summary>
+    /// <summary>Chooses the address of a potential gossip neighbour; null if there is none.</summary>
     private PeerAddress? Choose(Instant now)
     {
         // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
@@ -100,17 +98,16 @@ internal sealed class PeerDialler(
     }
 
     /// <summary>
-    /// Falls back to addresses that found no free slot in the address book, in case only one of those works. To limit
-    /// eclipse attacks, untrusted addresses are tried only while this node has no connections.
+    /// Chooses an address that did not fit in the address book, as a last resort. To limit eclipse attacks, untrusted
+    /// addresses are tried only while this node has no connections.
     /// </summary>
     private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
         .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
         .MinBy(a => a.NotBeforeMs);
 
     /// <summary>
-    /// Chooses a newly learnt address for the last free dial slot, if addresses saved before the restart fill the
-    /// others and keep failing. After years offline most of those are dead, and would crowd out addresses from invites
-    /// or the DHT.
+    /// Reserves the last dial slot for a newly learnt address while saved addresses keep failing. After years offline,
+    /// most saved addresses are dead and would crowd out those from invites or the DHT.
     /// </summary>
     private PeerAddress? ChooseNewlyLearnt(Instant now)
     {

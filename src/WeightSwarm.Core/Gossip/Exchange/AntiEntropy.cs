@@ -24,7 +24,7 @@ internal sealed class AntiEntropy(
     private long _catchUpMs = long.MinValue;
     private bool _isCatchingUp;
 
-    /// <summary>The id of the scope that this node reconciles with every peer.</summary>
+    /// <summary>Identifies the set of records that this node reconciles with every peer.</summary>
     public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <summary>The state of reconciling gossip records with one peer. Times are monotonic.</summary>
 internal sealed class PeerReconciliationState
 {
-    /// <summary>The reconciler for <see cref="AntiEntropy.MainScope"/>. Created on first use.</summary>
+    /// <summary>Reconciles the records that this node compares with every peer. Created on first use.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>The state for each catalogue shard; null until one is reconciled.</summary>

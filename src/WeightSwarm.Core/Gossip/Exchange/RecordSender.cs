@@ -7,9 +7,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Sends a peer the records that it requested or lacks, and requests those that this node lacks. Peers reject a record
-/// past its original expiry unless they have the renewal that extends it. Each such renewal is therefore sent once,
-/// before the records that it extends.
+/// Sends a peer the records that it requested or lacks, and requests those that this node lacks. Peers accept an
+/// expired record only if they already have its lease renewal, so the renewal is sent first, once.
 /// </summary>
 internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector outbox)
 {
@@ -59,9 +58,7 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
         }
     }
 
-    /// <summary>
-    /// Whether a renewal can be skipped because it was just sent ahead of its records. True only once.
-    /// </summary>
+    /// <summary>Whether a lease renewal was just sent and need not be again. A repeated request is served.</summary>
     private static bool WasSentAhead(GossipSession session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;
@@ -74,12 +71,9 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
 /// <summary>The lease renewals (records that extend other records' lifetimes) recently sent on one stream.</summary>
 internal sealed class SentLeaseRenewals(long sinceMs)
 {
-    /// <summary>Monotonic time at which the first of them was sent.</summary>
+    /// <summary>Monotonic time at which the first renewal was sent.</summary>
     public long SinceMs { get; } = sinceMs;
 
-    /// <summary>
-    /// The short ids of the renewals that were sent ahead of the records they extend. A value of true means that the
-    /// next request for that renewal is skipped as a duplicate.
-    /// </summary>
+    /// <summary>The sent renewals by short id; true if the next request for one is skipped as a duplicate.</summary>
     public SortedDictionary<ulong, bool> SentAhead { get; } = [];
 }

@@ -40,13 +40,13 @@ internal sealed class OwnRecordPublisher(
     /// <inheritdoc cref="RecordSigner.JumpAbove"/>
     public void JumpAbove(Record record) => author.JumpAbove(record);
 
-    /// <summary>Finds this node's live record of a kind and subject; null if there is none.</summary>
+    /// <summary>Finds this node's record of a kind about a subject (such as a model id), or null.</summary>
     public Record? Find(RecordKind kind, ReadOnlySpan<byte> subject) =>
         records.Find(RecordKey.Create(author.Id, kind, subject));
 
     /// <summary>
-    /// Returns the remaining lifetime of this node's current record with this kind and subject. If its replacement
-    /// expired first, a peer that missed the replacement could spread the old record again.
+    /// Returns the remaining lifetime of the record that is about to be replaced. The new record must live at least as
+    /// long, or a peer that missed it could spread the old one again.
     /// </summary>
     private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
         ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;

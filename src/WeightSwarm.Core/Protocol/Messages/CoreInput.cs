@@ -50,7 +50,7 @@ public abstract record CoreInput
     /// <summary>A <see cref="CoreOutput.DialPeerRequest"/> failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
-    /// <summary>A <see cref="CoreOutput.DialBackRequest"/>, which tests whether a peer is reachable, ended.</summary>
+    /// <summary>The result of a <see cref="CoreOutput.DialBackRequest"/>: whether the peer is reachable.</summary>
     public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
@@ -104,8 +104,8 @@ public abstract record CoreInput
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
-        /// The slices being fetched whose disk space is already deducted from the available bytes, by model id. Null
-        /// means all of them. A new fetch is listed only once its model has been opened.
+        /// The slices, by model id, whose download space is already deducted from the available bytes. A new fetch
+        /// appears here only once the daemon has loaded its model. If this is null, every fetch counts as deducted.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, SliceSet>? Reserved { get; init; }
 
@@ -188,8 +188,8 @@ public abstract record CoreInput
     public sealed record ModelDropped(Hash256 Model) : CoreInput
     {
         /// <summary>
-        /// Whether an error was the cause. The model's cached slices then stay marked as cached, so that they are not
-        /// mistaken for replicas when the model is loaded again.
+        /// Whether the model was dropped because of an error. Slices that were only cached for HTTP clients then keep
+        /// that mark, so that they are not advertised as replicas when the model is loaded again.
         /// </summary>
         public bool IsFault { get; init; }
     }
@@ -207,12 +207,12 @@ public abstract record CoreInput
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
-    /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
+    /// <summary>The complete set of models that the user has asked for, whose replicas this node must locate.</summary>
     public sealed record WantedModelsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// A <see cref="CoreOutput.PossessionChallengeRequest"/> ended. If the holder intends to delete its own replica,
-    /// <paramref name="TicketMs"/> is when it announced that, in Unix milliseconds; otherwise it is 0.
+    /// The result of a <see cref="CoreOutput.PossessionChallengeRequest"/>. The answer also says whether the holder
+    /// plans to delete that replica: <paramref name="TicketMs"/> is the Unix time at which it announced so, or 0.
     /// </summary>
     public sealed record PossessionChallengeEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
@@ -222,10 +222,10 @@ public abstract record CoreInput
     public sealed record AuditEnded(ReplicaKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
-    /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
+    /// <summary>The result of asking another node to hash a stored model slice within a time limit.</summary>
     public sealed record TimedHashChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
-    /// <summary>A challenge ended in which another node had to prove the progress in its fetch claim.</summary>
+    /// <summary>The result of asking another node to prove the download progress that it reported.</summary>
     public sealed record FetchProgressChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
         : CoreInput;
 
@@ -235,7 +235,7 @@ public abstract record CoreInput
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 
-    /// <summary>The time in <see cref="Swarm.SwarmCore.NextBroadcastMs"/> has come.</summary>
+    /// <summary>A delayed broadcast step is due; see <see cref="Swarm.SwarmCore.NextBroadcastMs"/>.</summary>
     public sealed record BroadcastDue : CoreInput;
 
     /// <summary>The periodic timer fired.</summary>

@@ -73,8 +73,9 @@ public abstract record CoreOutput
         : CoreOutput;
 
     /// <summary>
-    /// Challenge a node that is fetching a model slice to prove that it has one Merkle leaf. The nonce selects the leaf
-    /// from the parts that the node has announced as downloaded. The outcome is always reported back.
+    /// Ask a node that is fetching a model slice for one block and its Merkle proof. The nonce selects the block from
+    /// the parts that the node reported as downloaded. Always reply with
+    /// <see cref="CoreInput.FetchProgressChallengeEnded"/>.
     /// </summary>
     public sealed record FetchProgressChallengeRequest(
         ReplicaKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
@@ -91,7 +92,7 @@ public abstract record CoreOutput
     public sealed record TrashSliceRequest(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>Save which of a model's slices are in the reader cache, and how recently each was read.</summary>
+    /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
     public sealed record SaveCacheRecencyRequest(CachedSliceRecency Marks) : CoreOutput;
 
     /// <summary>

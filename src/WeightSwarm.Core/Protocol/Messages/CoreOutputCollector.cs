@@ -10,7 +10,7 @@ internal sealed class CoreOutputCollector
     private readonly SortedDictionary<SessionId, AppendablePushFrame> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
-    /// <summary>The last frame queued for a peer, while it is a push that can take more records.</summary>
+    /// <summary>The last frame queued for a peer, if further records can be appended to it.</summary>
     private sealed class AppendablePushFrame(V1.Push push)
     {
         public V1.Push Push { get; } = push;

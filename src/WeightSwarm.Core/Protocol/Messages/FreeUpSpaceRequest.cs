@@ -10,7 +10,7 @@ public enum SliceDeletionReason
     Trim,
     /// <summary>The volume has less free space than its owner asked to keep free.</summary>
     LowSpace,
-    /// <summary>The disk is failing, so its model slices are handed to other nodes while still readable.</summary>
+    /// <summary>The disk is failing, so its data is handed to other nodes before it becomes unreadable.</summary>
     DiskFault,
     /// <summary>The owner reduced the quota below current usage.</summary>
     Shrink,
@@ -27,10 +27,10 @@ public enum SliceDeletionReason
 /// first, and applies its normal safety checks before deleting them.
 /// </summary>
 /// <param name="Donation">Identifies the donated folder.</param>
-/// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/> and
+/// <param name="Reason">Why the space is needed. Never <see cref="SliceDeletionReason.Trim"/> or
 /// <see cref="SliceDeletionReason.MakeRoom"/>, which the state machine determines itself.</param>
 /// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
-/// <param name="DeadlineUnixMs">When to delete even if no peer has proved a replica; null for never.</param>
+/// <param name="DeadlineUnixMs">When to delete even without proof that other replicas exist; null for never.</param>
 /// <param name="From">The slices stored in the donated folder, by model id.</param>
 public sealed record FreeUpSpaceRequest(
     string Donation, SliceDeletionReason Reason, long Bytes, long? DeadlineUnixMs,

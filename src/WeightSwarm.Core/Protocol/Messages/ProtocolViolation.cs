@@ -17,9 +17,7 @@ public enum ProtocolViolation
     OverBudget,
     /// <summary>The peer announced a record and did not send it on request.</summary>
     BrokenPromise,
-    /// <summary>
-    /// The peer sent a response, such as model metadata or a proof of possession, that was not requested.
-    /// </summary>
+    /// <summary>The peer sent an unrequested response, such as model metadata or a proof of possession.</summary>
     Unasked,
     /// <summary>A record dated further in the future than the allowed clock skew.</summary>
     Future,

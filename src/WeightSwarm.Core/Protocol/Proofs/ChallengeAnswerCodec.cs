@@ -41,7 +41,7 @@ internal static class ChallengeAnswerCodec
         Author = ByteString.CopyFrom(signer.PublicKey),
     };
 
-    /// <summary>Returns null if the holder signed this answer for this challenge, and otherwise the fault.</summary>
+    /// <summary>Describes what is wrong with an answer's nonce, author or signature; null if all are correct.</summary>
     public static string? FindFault(
         V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
         !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "the answer is for a different challenge"

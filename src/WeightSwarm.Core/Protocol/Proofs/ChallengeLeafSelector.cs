@@ -18,9 +18,7 @@ public static class ChallengeLeafSelector
     private static ReadOnlySpan<byte> Domain => "weightswarm/leaves/1\0"u8;
     private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
 
-    /// <summary>
-    /// Selects <paramref name="count"/> distinct leaves in ascending order, or all if the slice has fewer.
-    /// </summary>
+    /// <summary>Selects <paramref name="count"/> distinct leaves, ascending, or all if the slice has fewer.</summary>
     public static ImmutableArray<MerkleLeafPosition> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
     {
@@ -36,8 +34,8 @@ public static class ChallengeLeafSelector
     }
 
     /// <summary>
-    /// Selects one leaf from the given parts of a slice; null if they contain none. A separate hash prefix makes the
-    /// choice independent of other kinds of challenge.
+    /// Selects one leaf from the downloaded parts of a slice; null if they contain no file data. The choice is
+    /// independent of <see cref="Select"/>, even for the same nonce.
     /// </summary>
     public static MerkleLeafPosition? SelectWithin(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)

@@ -18,7 +18,7 @@ public sealed record ReplicaAuditHistory
     /// <summary>When the audited node first denied having a model slice that it advertises.</summary>
     public long DeniedMs { get; init; }
     /// <summary>
-    /// The start time of the daemon that denied having the slice, by its own clock. Reveals a restart.
+    /// The audited node's advertised start time at <see cref="DeniedMs"/>; it changes if that node restarts.
     /// </summary>
     public long DeniedStartMs { get; init; }
     /// <summary>When this replica was last selected for extra audits because its node had restarted.</summary>

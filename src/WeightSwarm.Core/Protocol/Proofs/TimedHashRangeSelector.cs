@@ -14,7 +14,7 @@ public static class TimedHashRangeSelector
     /// <summary>Maximum number of spans in one challenge.</summary>
     public const int MaxSpans = 16;
 
-    /// <summary>Length of a span, in 16 KiB Merkle leaves.</summary>
+    /// <summary>Length of each byte range to hash, in 16 KiB Merkle leaves.</summary>
     public const int LeavesPerSpan = 256;
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// and low and high are the halves of each id (Lipton, Fingerprinting sets, 1989).
 /// </summary>
 /// <remarks>
-/// Sums of hashes cached in the tree would be insecure: a key that lasts a day is known to all of that day's peers, who
+/// Caching sums of hashes in the index would be insecure: that needs a long-lived key, and peers that know the key
 /// could search for ids that make two sets collide (Wagner, A generalized birthday problem, 2002). Here y and z come
 /// from a salt that the initiator picks for one session and reveals to one peer, after the records exist. Different
 /// sets give different polynomials in y and z, because factorisation is unique. They therefore agree at a random point

@@ -10,8 +10,8 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 internal sealed class ReconcileMessageWriter
 {
     /// <summary>
-    /// Maximum encoded size of a range, excluding any id list: 3 bytes for tag and length, 6 for the upper bound's day,
-    /// 34 for the upper bound's id and 14 for the fingerprint, rounded up.
+    /// Maximum encoded size of a range, excluding any id list: 3 bytes for tag and length, 40 for the key at which it
+    /// ends (6 for the day, 34 for the id) and 14 for the fingerprint, rounded up.
     /// </summary>
     private const int RangeBytes = 64;
 
@@ -24,7 +24,7 @@ internal sealed class ReconcileMessageWriter
 
     public bool IsEmpty => _ranges.Count == 0;
 
-    /// <summary>Whether this many more ranges and bytes of ids fit in the message. A gap counts as a range.</summary>
+    /// <summary>Whether this many more ranges, including skipped ones, and bytes of ids fit in the message.</summary>
     public bool HasSpace(int ranges, int idBytes = 0) =>
         _ranges.Count + ranges <= ReconcileLimits.MaxRanges
         && _bytes + (ranges * RangeBytes) + idBytes <= ReconcileLimits.MaxMessageBytes;

@@ -3,11 +3,10 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>Compares the ranges in a peer's message with the local record index and builds the reply.</summary>
-/// <remarks>
-/// A range that differs is expanded: listed if it has few local items, otherwise split. When the reply is nearly full,
-/// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
-/// one fingerprint covers them all. The first few expansions take priority, so every round makes progress.
-/// </remarks>
+/// <remarks>A range that differs is "expanded": the reply lists its ids if there are few, and otherwise splits it. When
+/// the reply is nearly full, a range is "echoed" instead: the reply carries only its local fingerprint, and the peer
+/// expands it. If even that does not fit, one fingerprint covers all remaining ranges. The first eight expansions need
+/// leave no space for echoes, so every round makes progress.</remarks>
 internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, RangeFingerprintKey key)
 {
     private const int PriorityExpansions = 8;
@@ -73,9 +72,7 @@ internal sealed class ReconcileRangeComparer(RecordReconciliationIndex index, Ra
         Echo(range.Lower, ranges, i, from, to);
     }
 
-    /// <summary>
-    /// Whether the reply has space to expand a range and still echo one fingerprint for each remaining range.
-    /// </summary>
+    /// <summary>Whether the reply has space to detail one range and add a fingerprint for each remaining one.</summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
         ? Writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
         : Writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);

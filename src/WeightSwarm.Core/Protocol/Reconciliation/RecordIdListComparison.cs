@@ -9,7 +9,7 @@ internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) :
     private readonly bool[] _found = new bool[theirs.Length];
     private long _seen;
 
-    /// <summary>Offset in the range of the first record left out because the push list was full, or -1.</summary>
+    /// <summary>Index of the first visited record that the peer lacks but that exceeds the push limit, or -1.</summary>
     public long FirstOverflow { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<RecordIndexItem> run)

@@ -2,8 +2,8 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
 /// A node's records in reconciliation order, stored in a B+ tree with subtree counts. Add, remove, rank and select are
-/// O(log n). A range fingerprint costs one or two multiplications per item, or O(log n) with a key that
-/// <see cref="RangeFingerprintKey.IsTrusting"/>. Uses about 60 bytes per item. Not thread-safe.
+/// O(log n). A secure range fingerprint costs one or two multiplications per item; the forgeable one for simulations is
+/// O(log n). Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
 internal sealed class RecordReconciliationIndex
 {

@@ -6,8 +6,8 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// <summary>
 /// Finds the records that differ between this node and one peer, by range-based set reconciliation (Meyer, 2023) as in
 /// negentropy. It answers the peer without keeping state, and runs at most one session of its own. Each link has its
-/// own instance over a shared index. <paramref name="trusts"/> selects forgeable fingerprints, and is only for peers in
-/// this process.
+/// own instance over a shared index. Set <paramref name="trusts"/> only in simulations: it makes fingerprints faster,
+/// but an attacker could forge them.
 /// </summary>
 /// <remarks>
 /// Both roles process ranges in the same way. Equal fingerprints settle a range. Different ones are answered with a

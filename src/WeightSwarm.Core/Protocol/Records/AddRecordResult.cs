@@ -8,8 +8,8 @@ public enum AddRecordResult
     /// <summary>The record is already in the set.</summary>
     Duplicate,
     /// <summary>
-    /// The stored record with this key is newer, or has the same sequence number and a larger id, which flags the
-    /// author for signing conflicting records. Also returned for a proposal beyond its author's limit.
+    /// The record lost to a stored one with the same key: that one is newer, or wins an <see cref="Equivocation"/>.
+    /// Also returned if the author already has the maximum number of newer proposals.
     /// </summary>
     Stale,
     /// <summary>

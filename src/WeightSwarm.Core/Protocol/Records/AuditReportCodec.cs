@@ -17,7 +17,7 @@ public static class AuditReportCodec
     /// <summary>Maximum number of passed audits in a report, so that it fits in one signed record.</summary>
     public const int MaxPasses = 768;
 
-    /// <summary>Number of time units per audit period. Reports give the age of a passed audit in these units.</summary>
+    /// <summary>Reports give the age of a passed audit in eighths of an audit period.</summary>
     public const int PartsPerPeriod = 8;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
@@ -46,7 +46,7 @@ public static class AuditReportCodec
     }
 
     /// <summary>
-    /// Builds a report of at most <see cref="MaxPasses"/> recent passes, newest first. Omits replicas that are
+    /// Builds a report of at most <see cref="MaxPasses"/> recently passed audits, newest first. Omits replicas that are
     /// currently marked as failed.
     /// </summary>
     public static V1.AuditReport Write(

@@ -16,8 +16,8 @@ internal static class CatalogueEntryCodec
 
     /// <summary>
     /// Decodes a valid catalogue entry body. Names end up in paths and commands, so an invalid model name or revision
-    /// is replaced by one derived from the content. A replica that an older version stored under the invalid name can
-    /// then still be restored.
+    /// is replaced by one derived from the content. Rejecting it would lose the replicas that older versions stored
+    /// under such names.
     /// </summary>
     public static Entry Map(V1.Entry body) => new()
     {

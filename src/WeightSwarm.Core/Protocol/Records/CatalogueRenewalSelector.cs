@@ -31,8 +31,8 @@ public static class CatalogueRenewalSelector
     }
 
     /// <summary>
-    /// Whether network rules or a catalogue entry must be re-signed. That is so halfway through the record's lifetime,
-    /// because version 0.1 daemons drop it on expiry, or if it is dated in the future, because peers reject it.
+    /// Whether network rules or a catalogue entry must be re-signed, because half of the record's lifetime has passed
+    /// or it is dated in the future. Version 0.1 daemons drop expired records, and all peers reject future ones.
     /// </summary>
     public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
         (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));

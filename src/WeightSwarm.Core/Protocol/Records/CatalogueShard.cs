@@ -34,9 +34,8 @@ internal static class CatalogueShard
         record.Subject.Length >= Hash256.Size ? Compute(record.Subject[..Hash256.Size], bits) : None;
 
     /// <summary>
-    /// Returns the one catalogue shard that a node must always subscribe to, chosen by rendezvous hashing (lowest
-    /// score, first in a tie). The choice depends only on the node id, so a shard has subscribers even if no node
-    /// stores its models.
+    /// Returns the one catalogue shard that a node must always subscribe to: the first with the lowest
+    /// <see cref="Score(NodeId, int)"/>. This gives subscribers even to shards whose models nobody stores.
     /// </summary>
     public static int GetAssigned(NodeId node, int bits = MaxBits)
     {

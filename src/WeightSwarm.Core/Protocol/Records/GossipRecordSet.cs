@@ -22,8 +22,7 @@ public sealed class GossipRecordSet
     /// <summary>Maximum time to live of a proposal to add a model to the catalogue, and of its rejection.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
     /// <summary>
-    /// Time to live that marks a node record or proposal as a retraction, which cancels the earlier record with its
-    /// key.
+    /// A node record or proposal with exactly this time to live retracts the record that it replaces.
     /// </summary>
     public const long RetractionTtlMs = 1_000;
 
@@ -66,7 +65,7 @@ public sealed class GossipRecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The index reconciled with every peer. In sharded mode it has only the records in no shard.</summary>
+    /// <summary>The records to compare with every peer: all, or in sharded mode those that all nodes keep.</summary>
     internal RecordReconciliationIndex Index => Indexes.Main;
     internal ReconciliationIndexes Indexes { get; }
     /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
@@ -227,7 +226,7 @@ public sealed class GossipRecordSet
             ? AddRecordResult.Equivocation : AddRecordResult.Accepted;
     }
 
-    /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>
+    /// <summary>Returns the local time, set back to the peers' median time if the local clock is ahead.</summary>
     private Instant AdjustToPeers(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
 
     private static long GetMaxTtlMs(RecordKind kind) => kind switch

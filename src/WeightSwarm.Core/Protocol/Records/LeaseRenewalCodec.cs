@@ -13,13 +13,13 @@ internal static class LeaseRenewalCodec
     /// <summary>Maximum number of records that one lease renewal can list.</summary>
     public const int MaxListed = 1024;
 
-    /// <summary>Maximum number of renewals per author. Each is one page of its list of ids, numbered from 0.</summary>
+    /// <summary>Maximum number of lease renewals per author. They are numbered from 0, and called pages.</summary>
     public const int MaxPages = 16;
 
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>Returns a page's record subject: the page number, or empty for page 0.</summary>
+    /// <summary>Returns a renewal's <see cref="Record.Subject"/>: its page number, or empty for page 0.</summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -30,13 +30,13 @@ internal static class LeaseRenewalCodec
     /// <summary>Whether records of a kind can be renewed. A renewal has no effect on any other kind.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>Whether a record is past its own expiry time, so that peers accept it only with a renewal.</summary>
+    /// <summary>Whether a record has outlived its time to live, and is valid only with a lease renewal.</summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 
     public static V1.Renewal Write(IEnumerable<ulong> shortIds) => new() { Records = { shortIds.Order() } };
 
-    /// <summary>Returns the short record ids that a well-formed lease renewal lists, in ascending order.</summary>
+    /// <summary>Returns the 8-byte id prefixes of the records that a well-formed renewal extends, ascending.</summary>
     public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
 
     public static bool Lists(Record renewal, Record record) =>

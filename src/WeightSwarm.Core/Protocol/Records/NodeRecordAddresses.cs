@@ -5,10 +5,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Extracts the addresses of a node from its node record.</summary>
 public static class NodeRecordAddresses
 {
-    /// <summary>
-    /// Returns the gossip addresses offered to all peers; empty if the node is undialable, or dialable only at the
-    /// addresses of <see cref="GetIPv6Gossip"/>.
-    /// </summary>
+    /// <summary>Returns the gossip addresses that any peer can dial. See also <see cref="GetIPv6Gossip"/>.</summary>
     public static IEnumerable<IPEndPoint> GetGossip(V1.Node node) =>
         node.Endpoints.Where(e => e.GossipPort > 0).Select(e => ToEndPoint(e, e.GossipPort));
 

@@ -16,10 +16,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
-    /// <summary>All records that a version 0.1 daemon accepts, for reconciling with such a daemon.</summary>
+    /// <summary>The records to reconcile with a version 0.1 daemon: only those whose lease has not ended.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>The records of <see cref="LeasedAll"/> that are in no catalogue shard.</summary>
+    /// <summary>The same unexpired records as <see cref="LeasedAll"/>, but without those of catalogue shards.</summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
         new(table, static r => CatalogueShard.Compute(r, CatalogueShard.MaxBits) == CatalogueShard.None);
 

@@ -36,7 +36,7 @@ public sealed class Record
     public long IssuedMs { get; }
     /// <summary>The record's lifetime from its issue time, in milliseconds.</summary>
     public long TtlMs => TtlS * 1000L;
-    /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
+    /// <summary><see cref="IssuedMs"/> in days since 1970-01-01. Reconciliation sorts records by this first.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
     /// <summary>What the record is about, such as a model id. The format depends on the record's kind.</summary>
     public ReadOnlySpan<byte> Subject => _parts.Subject.Slice(_bytes);
@@ -54,10 +54,7 @@ public sealed class Record
     /// </summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
-    /// <summary>
-    /// Whether the record only cancels an earlier one with the same key. Nodes drop it once the allowed clock skew has
-    /// passed.
-    /// </summary>
+    /// <summary>Whether the record only cancels an earlier one with the same key. It expires almost at once.</summary>
     public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;
 
     /// <summary>

@@ -102,8 +102,8 @@ public static class RecordBodyCodec
     }
 
     /// <summary>
-    /// Encodes a curator's withdrawal of a model, for the founder to sign in the curator's place. It is marked as
-    /// inherited, so unlike the founder's own withdrawals it does not override other curators' entries.
+    /// Encodes a model's withdrawal that a curator made and the founder is to re-sign. The founder's withdrawals
+    /// normally override all curators' entries; the "inherited" mark prevents that.
     /// </summary>
     public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
     {
@@ -189,7 +189,7 @@ public static class RecordBodyCodec
     public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
-    /// <summary>Builds the subject of a fetch or deletion announcement: model id and model slice number.</summary>
+    /// <summary>Builds a fetch or deletion record's <see cref="Record.Subject"/>: model id, then slice.</summary>
     public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];
@@ -198,7 +198,6 @@ public static class RecordBodyCodec
         return subject;
     }
 
-    /// <summary>Whether a record's bitmap of slices contains one, without decoding all of it.</summary>
     internal static bool HasSlice(ByteString bitmap, int slice) =>
         slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
 

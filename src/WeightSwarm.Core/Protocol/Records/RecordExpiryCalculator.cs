@@ -29,8 +29,8 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
     public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
-    /// Recomputes expiry times when <paramref name="renewal"/> replaces <paramref name="old"/>. The first is null after
-    /// a removal, and the second is null if there was none.
+    /// Recomputes the expiry times of the records that a lease renewal lists, or that the one it replaces listed.
+    /// <paramref name="renewal"/> is null if <paramref name="old"/> was removed; that is null if nothing was replaced.
     /// </summary>
     public void Update(Record? renewal, Record? old, long clockSkewMs, Instant now)
     {

@@ -5,7 +5,7 @@ public enum RecordKind
 {
     /// <summary>No kind; never accepted.</summary>
     None = 0,
-    /// <summary>The network's name, policy and keys allowed to add models, signed by the founder.</summary>
+    /// <summary>The network rules, signed by the founder: its name, its policy and who may add models.</summary>
     Charter = 1,
     /// <summary>A model's catalogue entry, signed by a key that is allowed to add models.</summary>
     Entry = 2,
@@ -25,7 +25,7 @@ public enum RecordKind
     Proposal = 9,
     /// <summary>A rejection of a request to add a model to the catalogue.</summary>
     Refusal = 10,
-    /// <summary>Extends the lifetime of its author's node and holding records, without resending them.</summary>
+    /// <summary>Extends the lifetime of its author's <see cref="Node"/> and <see cref="Holding"/> records.</summary>
     Renewal = 11,
     /// <summary>The state of a model's download origin, as checked by a node that holds the model.</summary>
     OriginReport = 12,

@@ -4,9 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// Issues sequence numbers that increase, even across restarts. Only <see cref="RewindTo"/> lowers them.
-/// </summary>
+/// <summary>Issues sequence numbers that increase, even across restarts, unless they are explicitly rewound.</summary>
 public interface ISequenceNumberSource
 {
     /// <summary>The largest record sequence number that may have been used.</summary>
@@ -33,9 +31,8 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
 
     /// <summary>
-    /// Creates a signed record with the next sequence number. The number is at least the current Unix time in
-    /// milliseconds only if <paramref name="clockTrusted"/>, because peers reject a number that lies in the future
-    /// until that time comes.
+    /// Creates a signed record with the next sequence number. If <paramref name="clockTrusted"/>, the number is raised
+    /// to the current Unix time in milliseconds. A wrong clock must not raise it, as peers reject future numbers.
     /// </summary>
     public Record Create(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
@@ -68,9 +65,9 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.CatalogueTtlMs);
 
     /// <summary>
-    /// Extends the lifetime of a network rules record or catalogue entry by signing it again with the same key. The
-    /// dates and unknown fields in its body are kept. The new lifetime starts at <paramref name="unixMs"/>, which must
-    /// come from a clock that peers agree with.
+    /// Extends the lifetime of a network rules record or catalogue entry by signing it again with the same key. An
+    /// entry keeps its added and changed dates, and any unknown fields. The new lifetime starts at
+    /// <paramref name="unixMs"/>, which must come from a clock that peers agree with.
     /// </summary>
     public Record Renew(Record record, long unixMs, long clockSkewMs)
     {

@@ -52,7 +52,7 @@ internal sealed class RecordTable(ulong salt)
     }
 
     /// <summary>
-    /// Recomputes the expiry time of each renewable record by an author whose id starts with these eight bytes.
+    /// Recomputes the expiry time of the author's renewable records whose ids start with <paramref name="prefix"/>.
     /// <paramref name="computeExpiry"/> receives the record and its current expiry time.
     /// </summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)

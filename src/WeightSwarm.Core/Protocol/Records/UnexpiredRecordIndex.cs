@@ -14,11 +14,11 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>Whether a record is permanent but its time to live ended by the cutoff, a Unix time.</summary>
+    /// <summary>Whether these network rules or this catalogue entry expired by the cutoff, a Unix time.</summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 
-    /// <summary>Brings the index up to date and returns it, always as the same object.</summary>
+    /// <summary>Returns the records not expired by a Unix time. Always updates and returns the same index.</summary>
     public RecordReconciliationIndex Get(long cutoffMs)
     {
         if (_index is not null && cutoffMs >= _cutoffMs && cutoffMs < _nextLapseMs) return _index;

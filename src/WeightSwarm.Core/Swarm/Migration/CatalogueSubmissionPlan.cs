@@ -20,13 +20,11 @@ public sealed class CatalogueSubmissionPlan
     public IReadOnlyList<Hash256> Finished => _finished;
     /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
     public IReadOnlyList<PendingCatalogueSubmission> Refused => _refused;
-    /// <summary>Catalogue entries that this node may sign and publish itself.</summary>
+    /// <summary>Catalogue entries that this node is authorised to sign, so that they need no proposal.</summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
     /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
-    /// <summary>
-    /// Catalogue entries whose proposals this node should retract, after publishing those in <see cref="Propose"/>.
-    /// </summary>
+    /// <summary>Catalogue entries whose proposals to retract. Publish <see cref="Propose"/> first.</summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
@@ -80,7 +78,7 @@ public sealed class CatalogueSubmissionPlan
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
     /// <summary>
-    /// Creates catalogue submissions that override all rejections and withdrawals of their models so far.
+    /// Creates catalogue submissions that disregard any earlier rejection or withdrawal of their models.
     /// </summary>
     public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)

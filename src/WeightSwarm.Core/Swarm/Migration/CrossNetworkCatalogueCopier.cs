@@ -9,8 +9,8 @@ public static class CrossNetworkCatalogueCopier
 {
     /// <summary>
     /// Creates an entry for each listed or withdrawn model, with its original dates, for the new network's founder to
-    /// sign. Omits models that exceed their curator's budget. A curator's withdrawal is marked as inherited, so that
-    /// the founder's signature does not make it binding on other curators.
+    /// sign. Omits models that exceed their curator's storage quota. For a model that a curator withdrew, see
+    /// <see cref="RecordBodyCodec.CreateInheritedWithdrawal"/>.
     /// </summary>
     public static IReadOnlyList<UnsignedRecord> Draft(SwarmCore core)
     {

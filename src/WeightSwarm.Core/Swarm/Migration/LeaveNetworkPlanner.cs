@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>Prepares this node's departure: finds the last replicas it holds, and drafts its retractions.</summary>
+/// <summary>Prepares this node to leave: finds the replicas that only it has, and retracts its announcements.</summary>
 public static class LeaveNetworkPlanner
 {
     /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>

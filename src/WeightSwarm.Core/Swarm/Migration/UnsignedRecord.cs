@@ -9,7 +9,7 @@ public sealed record UnsignedRecord(RecordKind Kind, ReadOnlyMemory<byte> Subjec
 {
     /// <summary>
     /// Signs a batch of records, which must differ in kind or subject, with one shared sequence number. Peers read that
-    /// number as a time in milliseconds, so counting up through a large batch could reach a future time and be
+    /// number as a time in milliseconds, so a separate number for each record could run into the future and be
     /// rejected.
     /// </summary>
     public static IReadOnlyList<Record> SignAll(
