@@ -255,6 +255,9 @@ public sealed record TorrentStatus(
     string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long TotalWantedBytes,
     long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
 
+/// <summary>A connected peer, with the client name it reports and the number of pieces it has.</summary>
+public sealed record TorrentPeer(IPEndPoint Address, string Client, int Pieces);
+
 /// <summary>The lifecycle state of a torrent.</summary>
 public enum TorrentState
 {
@@ -309,20 +312,4 @@ public sealed record TorrentFileError(string Key, string File, string Message, b
 }
 
 /// <summary>Thrown when the torrent engine rejects a call. The message gives the cause.</summary>
-public sealed class TorrentEngineException : Exception
-{
-    /// <summary>Creates the exception with the engine's message.</summary>
-    public TorrentEngineException(string message) : base(message)
-    {
-    }
-
-    /// <summary>Creates the exception with the engine's message and a cause.</summary>
-    public TorrentEngineException(string message, Exception inner) : base(message, inner)
-    {
-    }
-
-    /// <summary>Creates the exception without a message.</summary>
-    public TorrentEngineException()
-    {
-    }
-}
+public sealed class TorrentEngineException(string message, Exception? inner = null) : Exception(message, inner);

@@ -25,14 +25,13 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private readonly TorrentLoadScheduler _onDemand;
     private readonly SessionAlertHandler _replies = new();
     private readonly DhtAndPortMappingClient _network;
-    private readonly Channel<TorrentEvent> _events;
+    private readonly Channel<TorrentEvent> _events = Channel.CreateUnbounded<TorrentEvent>();
     private readonly LibtorrentAlertReader _reader;
     private volatile bool _isPaused;
     private int _disposed;
 
     private LibtorrentEngine(TorrentEngineOptions options)
     {
-        _events = Channel.CreateUnbounded<TorrentEvent>();
         (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
@@ -50,7 +49,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// loaded.</exception>
     public static async Task<LibtorrentEngine> CreateAsync(TorrentEngineOptions options)
     {
-        ArgumentNullException.ThrowIfNull(options);
         if (options is { UsesInternet: true, FindInterface: null } && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
                 $"A torrent engine on the loopback address {options.Listen} must not use the internet; listen on " +
@@ -85,16 +83,13 @@ public sealed class LibtorrentEngine : ITorrentEngine
         _events.Reader.ReadAllAsync(cancellation);
 
     /// <inheritdoc />
-    public Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(spec);
-        return RunAsync(() =>
+    public Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation) =>
+        RunAsync(() =>
         {
             var (key, isIdle) = _torrents.Add(spec);
             if (isIdle) _events.Writer.TryWrite(new TorrentChecked(key) { AdditionId = spec.AdditionId });
             return key;
         }, cancellation);
-    }
 
     /// <inheritdoc />
     public async Task RemoveAsync(string key, CancellationToken cancellation)
@@ -140,17 +135,14 @@ public sealed class LibtorrentEngine : ITorrentEngine
         }, cancellation);
 
     /// <inheritdoc />
-    public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(peer);
-        return RunAsync(() =>
+    public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
+        RunAsync(() =>
         {
             _utp.Update();
             var torrent = _torrents.GetRequired(key);
             _onDemand.Loader.TryLoad(torrent, peer.Address);
             torrent.Connect(peer);
         }, cancellation);
-    }
 
     /// <inheritdoc />
     public Task PreferUtpAsync(CancellationToken cancellation) => RunAsync(_utp.Request, cancellation);
@@ -163,18 +155,12 @@ public sealed class LibtorrentEngine : ITorrentEngine
             cancellation);
 
     /// <inheritdoc />
-    public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(url);
-        return RunAsync(() => _torrents.GetRequired(key).AddWebSeed(url.AbsoluteUri), cancellation);
-    }
+    public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation) =>
+        RunAsync(() => _torrents.GetRequired(key).AddWebSeed(url.AbsoluteUri), cancellation);
 
     /// <inheritdoc />
-    public Task RemoveWebSeedAsync(string key, Uri url, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(url);
-        return RunAsync(() => _torrents.FindByKey(key)?.RemoveWebSeed(url.AbsoluteUri), cancellation);
-    }
+    public Task RemoveWebSeedAsync(string key, Uri url, CancellationToken cancellation) =>
+        RunAsync(() => _torrents.FindByKey(key)?.RemoveWebSeed(url.AbsoluteUri), cancellation);
 
     /// <inheritdoc />
     public Task<TorrentStatus?> GetStatusAsync(string key, CancellationToken cancellation) =>
@@ -225,11 +211,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => RunAsync(_session.SaveState, cancellation);
 
     /// <inheritdoc />
-    public Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(node);
-        return RunAsync(() => _session.DhtAddNode(node), cancellation);
-    }
+    public Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation) =>
+        RunAsync(() => _session.DhtAddNode(node), cancellation);
 
     /// <inheritdoc />
     public Task AnnounceAsync(string key, CancellationToken cancellation) => RunAsync(() =>

@@ -17,8 +17,6 @@ public static class MagnetMetadataFetcher
         TorrentEngineOptions options, string magnet, IReadOnlyList<IPEndPoint> peers, TimeSpan timeout,
         CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(peers);
         var created = NetworkInterfaceBinder.CreateSession(options);
         using var session = created.Session;
         using var binder = created.Binder;

@@ -18,7 +18,6 @@ internal sealed class DhtAndPortMappingClient(
     /// <summary>How long to wait for slower nodes after the first reply to a lookup.</summary>
     private static readonly TimeSpan _morePeersWait = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc cref="ITorrentEngine.BootstrapDhtAsync" />
     public void BootstrapDht()
     {
         // libtorrent resolves the names only when the setting changes.
@@ -27,7 +26,6 @@ internal sealed class DhtAndPortMappingClient(
             LibtorrentSettingsBuilder.FormatDhtBootstrap(LibtorrentSettingsBuilder.GetBootstrapNodes(options)));
     }
 
-    /// <inheritdoc cref="ITorrentEngine.DhtLookupAsync" />
     public async Task<IReadOnlyList<IPEndPoint>> LookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation)
     {
@@ -46,7 +44,6 @@ internal sealed class DhtAndPortMappingClient(
         }
     }
 
-    /// <inheritdoc cref="ITorrentEngine.MapPortAsync" />
     public void MapPort(int port, int enginePort)
     {
         if (!options.UsesInternet)
@@ -63,7 +60,6 @@ internal sealed class DhtAndPortMappingClient(
         }
     }
 
-    /// <inheritdoc cref="ITorrentEngine.ListenAgainAsync" />
     public void ListenAgain(int enginePort)
     {
         session.ListenAgain();

@@ -4,40 +4,29 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Reads libtorrent's alerts on a dedicated thread and turns them into events and replies.</summary>
-internal sealed class LibtorrentAlertReader
+internal sealed class LibtorrentAlertReader(
+    NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler replies, TorrentLoadScheduler onDemand,
+    Channel<TorrentEvent> events)
 {
     private const int NoSpace = 28; // ENOSPC
     private const int QuotaExceeded = 122; // EDQUOT
     private const int InputOutput = 5; // EIO
     private const int Unclean = 117; // EUCLEAN
 
-    private readonly NativeTorrentSession _session;
-    private readonly TorrentTable _torrents;
-    private readonly SessionAlertHandler _replies;
-    private readonly TorrentLoadScheduler _onDemand;
-    private readonly Channel<TorrentEvent> _events;
-    private readonly Thread _thread;
+    private Thread? _thread;
     private volatile bool _stopping;
 
-    public LibtorrentAlertReader(
-        NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler replies,
-        TorrentLoadScheduler onDemand, Channel<TorrentEvent> events)
+    public void Start()
     {
-        _session = session;
-        _torrents = torrents;
-        _replies = replies;
-        _onDemand = onDemand;
-        _events = events;
         _thread = new Thread(Run) { IsBackground = true, Name = "torrent alerts" };
+        _thread.Start();
     }
-
-    public void Start() => _thread.Start();
 
     public void Stop()
     {
         _stopping = true;
-        _session.Wake();
-        _thread.Join();
+        session.Wake();
+        _thread?.Join();
     }
 
     private void Run()
@@ -45,32 +34,32 @@ internal sealed class LibtorrentAlertReader
         try
         {
             while (!_stopping)
-                if (_session.WaitForAlerts())
-                    foreach (ref readonly var alert in _session.PopAlerts())
+                if (session.WaitForAlerts())
+                    foreach (ref readonly var alert in session.PopAlerts())
                         Handle(in alert);
-            _events.Writer.TryComplete();
+            events.Writer.TryComplete();
         }
         catch (Exception error)
         {
             // Notify event readers that no more events will arrive.
             var fatal = new TorrentEngineException(
                 "The torrent engine's alert reader failed; restart the daemon.", error);
-            _events.Writer.TryComplete(fatal);
-            _replies.Fail(fatal);
-            foreach (var torrent in _torrents.Loaded)
+            events.Writer.TryComplete(fatal);
+            replies.Fail(fatal);
+            foreach (var torrent in torrents.Loaded)
                 torrent.Fail(fatal);
         }
     }
 
     private void Handle(in NativeAlert alert)
     {
-        _onDemand.Observe(in alert);
+        onDemand.Observe(in alert);
         if (alert.Type == NativeAlertType.Dropped)
             CatchUp();
-        else if (_torrents.FindByTag(alert.Tag) is { } torrent)
+        else if (torrents.FindByTag(alert.Tag) is { } torrent)
             HandleTorrent(torrent, in alert);
         else
-            _replies.Handle(in alert);
+            replies.Handle(in alert);
     }
 
     private void HandleTorrent(LoadedTorrent torrent, in NativeAlert alert)
@@ -93,7 +82,7 @@ internal sealed class LibtorrentAlertReader
                     Publish(torrent, new TorrentFinished(torrent.Key));
                 break;
             case NativeAlertType.Removed:
-                _torrents.Forget(torrent);
+                torrents.Forget(torrent);
                 torrent.Removed.TrySetResult();
                 break;
             case NativeAlertType.FileError or NativeAlertType.TorrentError:
@@ -148,7 +137,7 @@ internal sealed class LibtorrentAlertReader
 
     private void CatchUp()
     {
-        foreach (var torrent in _torrents.Loaded)
+        foreach (var torrent in torrents.Loaded)
             RunUnlessRemoved(() =>
             {
                 foreach (var piece in torrent.CatchUp(torrent.Native.GetHave(torrent.Pieces)))
@@ -169,5 +158,5 @@ internal sealed class LibtorrentAlertReader
     }
 
     private void Publish(LoadedTorrent torrent, TorrentEvent torrentEvent) =>
-        _events.Writer.TryWrite(torrentEvent with { AdditionId = torrent.AdditionId });
+        events.Writer.TryWrite(torrentEvent with { AdditionId = torrent.AdditionId });
 }

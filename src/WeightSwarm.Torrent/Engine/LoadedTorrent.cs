@@ -3,36 +3,25 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>A torrent that is loaded in libtorrent, with its managed state. Each reload creates a new one.</summary>
-internal sealed class LoadedTorrent
+internal sealed class LoadedTorrent(
+    NativeTorrent native, RegisteredTorrent owner, TorrentSpec spec, MerkleTreeMemoryBudget trees,
+    TorrentMemoryLimits limits)
 {
     private readonly Lock _lock = new();
-    private readonly bool[] _reported;
+    private readonly bool[] _reported = new bool[owner.Pieces];
     private int _removing;
     private bool _isFrozen;
     private bool _checking = true;
     private bool _finishedWhileChecking;
     private string _error = "";
 
-    public LoadedTorrent(
-        NativeTorrent native, RegisteredTorrent owner, TorrentSpec spec, MerkleTreeMemoryBudget trees,
-        TorrentMemoryLimits limits)
-    {
-        Native = native;
-        Owner = owner;
-        Usage = new TorrentActivityTracker(limits.Time);
-        Reservations = new MerkleMemoryReservations(owner, trees, limits);
-        ReadOnly = spec.ReadOnly;
-        AdditionId = spec.AdditionId;
-        _reported = new bool[owner.Pieces];
-    }
-
-    public NativeTorrent Native { get; }
-    public RegisteredTorrent Owner { get; }
-    public TorrentActivityTracker Usage { get; }
-    public MerkleMemoryReservations Reservations { get; }
+    public NativeTorrent Native { get; } = native;
+    public RegisteredTorrent Owner { get; } = owner;
+    public TorrentActivityTracker Usage { get; } = new(limits.Time);
+    public MerkleMemoryReservations Reservations { get; } = new(owner, trees, limits);
     public string Key => Owner.Key;
-    public bool ReadOnly { get; }
-    public long AdditionId { get; }
+    public bool ReadOnly { get; } = spec.ReadOnly;
+    public long AdditionId { get; } = spec.AdditionId;
     public int Pieces => _reported.Length;
 
     public FlushWaitQueue Flushes { get; } = new();
@@ -168,27 +157,21 @@ internal sealed class LoadedTorrent
 
     public TorrentStatus GetStatus()
     {
-        var native = Native.GetStatus();
-        var stopped = native.ErrorCode != 0 || native.IsStopped(ReadOnly);
-        var error = Error is { Length: > 0 } known ? known : native.GetErrorText();
+        var status = Native.GetStatus();
+        var stopped = status.ErrorCode != 0 || status.IsStopped(ReadOnly);
+        var error = Error is { Length: > 0 } known ? known : status.GetErrorText();
         return new TorrentStatus(
-            Key, stopped ? TorrentState.Error : (TorrentState)native.State, stopped ? error : "", native.Peers,
-            native.DownloadRate, native.TotalWanted, native.TotalWantedDone,
-            native.TotalDownloaded, native.TotalUploaded);
+            Key, stopped ? TorrentState.Error : (TorrentState)status.State, stopped ? error : "", status.Peers,
+            status.DownloadRate, status.TotalWanted, status.TotalWantedDone,
+            status.TotalDownloaded, status.TotalUploaded);
     }
 
-    /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
     public async Task FlushAsync(CancellationToken cancellation)
     {
         var done = Flushes.Enqueue();
         await Task.Run(Native.Flush, CancellationToken.None).ConfigureAwait(false);
         await done.WaitAsync(cancellation).ConfigureAwait(false);
-        ThrowIfStopped();
-    }
-
-    // After a file error, verified pieces may not have reached the files.
-    private void ThrowIfStopped()
-    {
+        // After a file error, verified pieces may not have reached the files.
         if (Error is { Length: > 0 } error)
             throw new TorrentEngineException(
                 $"Torrent {Key} has stopped: {error}. It stays stopped until its files are checked again.");

@@ -232,7 +232,6 @@ internal sealed class RegisteredTorrent
 
     public NativePeer[] GetPeers() => Use(torrent => torrent.Native.GetPeers(), () => []);
 
-    /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
     public async Task FlushAsync(CancellationToken cancellation)
     {
         Interlocked.Increment(ref _flushes);

@@ -101,3 +101,69 @@ internal sealed class SessionAlertHandler
     private static RouterPortMappingTracker.PortMappingKey ToMapping(in NativeAlert alert) =>
         new(alert.Tag, alert.Text.Text, (int)alert.A);
 }
+
+/// <summary>A DHT lookup in progress. Peers arrive from one node at a time, with no signal of completion.</summary>
+internal sealed class DhtLookup(byte[] key)
+{
+    private readonly HashSet<IPEndPoint> _peers = [];
+    private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ReadOnlySpan<byte> Key => key;
+
+    /// <summary>Completes when the first peers arrive.</summary>
+    public Task FirstPeers => _first.Task;
+
+    public void Add(IReadOnlyCollection<IPEndPoint> peers)
+    {
+        if (peers.Count == 0)
+            return;
+        lock (_peers)
+            _peers.UnionWith(peers);
+        _first.TrySetResult();
+    }
+
+    public IReadOnlyList<IPEndPoint> GetPeers()
+    {
+        lock (_peers)
+            return [.. _peers];
+    }
+}
+
+/// <summary>A queue of waiters for replies that arrive in request order.</summary>
+internal sealed class ReplyWaitQueue<T>
+{
+    private readonly Queue<TaskCompletionSource<T>> _waiters = [];
+    private Exception? _failure;
+
+    /// <summary>Registers a request that is about to be sent. The task completes with its reply.</summary>
+    public Task<T> Enqueue()
+    {
+        var waiter = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_waiters)
+        {
+            if (_failure is not null)
+                waiter.SetException(_failure);
+            else
+                _waiters.Enqueue(waiter);
+        }
+        return waiter.Task;
+    }
+
+    public void CompleteNext(T value)
+    {
+        lock (_waiters)
+            if (_waiters.TryDequeue(out var waiter))
+                waiter.TrySetResult(value);
+    }
+
+    /// <summary>Fails all current and future waiters.</summary>
+    public void Fail(Exception error)
+    {
+        lock (_waiters)
+        {
+            _failure = error;
+            while (_waiters.TryDequeue(out var waiter))
+                waiter.TrySetException(error);
+        }
+    }
+}

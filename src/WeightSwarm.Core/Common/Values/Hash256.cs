@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>A 32-byte SHA-256 hash, ordered as an unsigned big-endian number.</summary>
-public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
+public readonly record struct Hash256 : IComparable<Hash256>
 {
     /// <summary>Length in bytes.</summary>
     public const int Size = 32;
@@ -81,9 +81,6 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
     public bool Equals(Hash256 other) => _a == other._a && _b == other._b && _c == other._c && _d == other._d;
 
     /// <inheritdoc/>
-    public override bool Equals(object? obj) => obj is Hash256 other && Equals(other);
-
-    /// <inheritdoc/>
     public override int GetHashCode() => unchecked((int)_a ^ (int)(_a >> 32));
 
     /// <inheritdoc/>
@@ -94,12 +91,6 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         if (_c != other._c) return _c.CompareTo(other._c);
         return _d.CompareTo(other._d);
     }
-
-    /// <summary>Whether two hashes are equal.</summary>
-    public static bool operator ==(Hash256 left, Hash256 right) => left.Equals(right);
-
-    /// <summary>Whether two hashes differ.</summary>
-    public static bool operator !=(Hash256 left, Hash256 right) => !left.Equals(right);
 
     /// <summary>Returns 64 lower-case hexadecimal digits.</summary>
     public override string ToString()

@@ -1,6 +1,12 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
+/// A file that another model file refers to, such as external tensor data. The path is relative to the referring file,
+/// and the minimum size is 0 if unknown.
+/// </summary>
+public sealed record ExternalFileReference(string Path, long MinBytes);
+
+/// <summary>
 /// A safety warning about one file. The label is one of <see cref="ModelSafetyLabels"/>, and the reason is a phrase
 /// that follows the file's relative path.
 /// </summary>

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>A streaming JSON parser. Only the longest token has to fit in memory.</summary>
-public abstract class JsonChunkParser : StreamingFileParser
+public abstract class JsonChunkParser(string file) : StreamingFileParser(file, MaxTokenBytes)
 {
     /// <summary>Maximum length of a string or number, in bytes.</summary>
     public const int MaxTokenBytes = 16 << 20;
@@ -12,10 +12,6 @@ public abstract class JsonChunkParser : StreamingFileParser
 
     private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = MaxJsonDepth });
     private byte[] _unescaped = [];
-
-    private protected JsonChunkParser(string file) : base(file, MaxTokenBytes)
-    {
-    }
 
     /// <summary>Handles one token that starts at the given file offset.</summary>
     private protected abstract void OnToken(ref Utf8JsonReader reader, long at);

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
@@ -33,12 +35,12 @@ public sealed class CatalogueSearchIndex
         var address = ModelReference.Parse(text);
         string[] terms =
         [
-            ModelReferenceResolver.GetLastSegment(text.Split('@')[0]),
-            ModelReferenceResolver.GetLastSegment(address.Name),
+            ModelPath.GetFileName(text.Split('@')[0]),
+            ModelPath.GetFileName(address.Name),
             // The search parses a name again if its revision is unknown.
-            ModelReferenceResolver.GetLastSegment(ModelReference.Parse(address.Name).Name),
+            ModelPath.GetFileName(ModelReference.Parse(address.Name).Name),
             address.Name, GetStart(text), GetStart(address.Name), GetStart(address.Revision),
-            ModelReferenceResolver.GetLastSegment(address.SplitTag().Reference.Name),
+            ModelPath.GetFileName(address.SplitTag().Reference.Name),
             // A match by words has all of them, so the rarest is enough.
             CatalogueFuzzySearch.SplitWords(address.Name).MinBy(word => FindPostings(word).Count) ?? "",
         ];
@@ -48,9 +50,9 @@ public sealed class CatalogueSearchIndex
 
     private static IEnumerable<string> ListTerms(Entry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
         .Concat(CatalogueFuzzySearch.ListRelatives(entry))
-        .Concat(entry.Aliases.Names.Select(ModelReferenceResolver.GetLastSegment))
+        .Concat(entry.Aliases.Names.Select(ModelPath.GetFileName))
         .Concat([
-            ModelReferenceResolver.GetLastSegment(entry.Model), GetStart(entry.Revision),
+            ModelPath.GetFileName(entry.Model), GetStart(entry.Revision),
             GetStart(entry.ModelId.ToString()), GetStart(Convert.ToHexString(entry.InfoHashV1.AsSpan())),
             ModelReference.Parse(entry.Source).Name, ModelReference.Parse(entry.Origin).Name,
         ])

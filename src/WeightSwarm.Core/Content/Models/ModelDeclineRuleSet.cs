@@ -3,24 +3,17 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>An immutable, precompiled set of the rules for which models a node refuses to store.</summary>
-public sealed class ModelDeclineRuleSet
+public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
 {
-    private readonly FileGlob?[] _names;
-    private readonly string[] _licences;
-
-    /// <param name="rules">The rules, in evaluation order.</param>
-    public ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
-    {
-        Rules = rules;
-        _names = [.. rules.Select(r => r.Name.Length == 0 ? null : new FileGlob(AsciiCase.ToLower(r.Name)))];
-        _licences = [.. rules.Select(r => AsciiCase.ToLower(r.Licence))];
-    }
+    private readonly FileGlob?[] _names =
+        [.. rules.Select(r => r.Name.Length == 0 ? null : new FileGlob(AsciiCase.ToLower(r.Name)))];
+    private readonly string[] _licences = [.. rules.Select(r => AsciiCase.ToLower(r.Licence))];
 
     /// <summary>The empty rule set.</summary>
     public static ModelDeclineRuleSet None { get; } = new([]);
 
     /// <summary>The rules, in evaluation order.</summary>
-    public ImmutableArray<ModelDeclineRule> Rules { get; }
+    public ImmutableArray<ModelDeclineRule> Rules { get; } = rules;
 
     /// <summary>Whether there are no rules.</summary>
     public bool IsEmpty => Rules.IsEmpty;
@@ -49,18 +42,10 @@ public sealed class ModelDeclineRuleSet
 }
 
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
-public sealed class ModelMatchProperties
+public sealed class ModelMatchProperties(Entry model)
 {
-    /// <summary>Reads the properties from a catalogue entry.</summary>
-    public ModelMatchProperties(Entry model)
-    {
-        (Bytes, Name) = (model.Bytes, AsciiCase.ToLower(model.Model));
-        Hazards = model.WeightMetadata?.Hazards ?? [];
-        Licence = LicenceExpression.Parse(model.Licence);
-    }
-
-    internal long Bytes { get; }
-    internal string Name { get; }
-    internal ImmutableArray<string> Hazards { get; }
-    internal LicenceExpression Licence { get; }
+    internal long Bytes { get; } = model.Bytes;
+    internal string Name { get; } = AsciiCase.ToLower(model.Model);
+    internal ImmutableArray<string> Hazards { get; } = model.WeightMetadata?.Hazards ?? [];
+    internal LicenceExpression Licence { get; } = LicenceExpression.Parse(model.Licence);
 }

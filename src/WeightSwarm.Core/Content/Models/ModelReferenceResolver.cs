@@ -40,7 +40,7 @@ public static class ModelReferenceResolver
             .Select(entry => entry.Model).Distinct().ToList();
         if (renamed.Count > 0) return [.. entries.Where(entry => renamed.Contains(entry.Model))];
         return name.Contains('/', StringComparison.Ordinal)
-            ? [] : [.. entries.Where(entry => IsSame(GetLastSegment(entry.Model), name))];
+            ? [] : [.. entries.Where(entry => IsSame(ModelPath.GetFileName(entry.Model), name))];
     }
 
     /// <summary>
@@ -139,13 +139,11 @@ public static class ModelReferenceResolver
     // Also compares the model name alone, in case the organisation is missing or wrong.
     private static int ComputeDistance(string name, string wanted, bool hasSlash)
     {
-        var last = GetLastSegment(name);
-        var own = hasSlash ? GetLastSegment(wanted) : wanted;
+        var last = ModelPath.GetFileName(name);
+        var own = hasSlash ? ModelPath.GetFileName(wanted) : wanted;
         var distance = NameSuggestions.ComputeDistance(own, last);
         return hasSlash ? Math.Min(NameSuggestions.ComputeDistance(wanted, name), distance + 1) : distance;
     }
-
-    internal static string GetLastSegment(string name) => name[(name.LastIndexOf('/') + 1)..];
 
     private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

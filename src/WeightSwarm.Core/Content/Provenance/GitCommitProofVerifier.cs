@@ -41,7 +41,7 @@ public static class GitCommitProofVerifier
         if (GitCommit.Parse(proof.Commit.Span) is not { } commit) return (null, $"{id} is not a commit");
         var trees = IndexById("tree", proof.Trees);
         var links = IndexById("blob", proof.Links);
-        var walk = new GitTreeWalker(tree => FindObject(trees, tree), link => FindObject(links, link));
+        var walk = new GitTreeWalker(tree => trees.GetValueOrDefault(tree), link => links.GetValueOrDefault(link));
         var files = ImmutableArray.CreateBuilder<CommitFileMatch>(manifest.Files.Length);
         foreach (var file in manifest.Files)
         {
@@ -55,18 +55,12 @@ public static class GitCommitProofVerifier
         return (new VerifiedCommit(id, commit, files.MoveToImmutable()), "");
     }
 
-    private static SortedDictionary<string, ReadOnlyMemory<byte>> IndexById(
+    // The values are nullable so that a missing object reads as null, not as an empty one.
+    private static SortedDictionary<string, ReadOnlyMemory<byte>?> IndexById(
         string type, ImmutableArray<ReadOnlyMemory<byte>> objects)
     {
-        var byId = new SortedDictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
+        var byId = new SortedDictionary<string, ReadOnlyMemory<byte>?>(StringComparer.Ordinal);
         foreach (var bytes in objects) byId[GitObject.ComputeId(type, bytes.Span)] = bytes;
         return byId;
-    }
-
-    private static ReadOnlyMemory<byte>? FindObject(SortedDictionary<string, ReadOnlyMemory<byte>> objects, string id)
-    {
-        // In a conditional expression, null would be converted to an empty ReadOnlyMemory.
-        if (objects.TryGetValue(id, out var bytes)) return bytes;
-        return null;
     }
 }

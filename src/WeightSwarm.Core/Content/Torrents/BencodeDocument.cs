@@ -28,14 +28,10 @@ public readonly record struct BencodeLimits(int MaxDepth, int MaxValues)
 /// </summary>
 public sealed class BencodeDocument
 {
-    private readonly ReadOnlyMemory<byte> _bytes;
     private readonly List<BencodeToken> _tokens;
 
-    private BencodeDocument(ReadOnlyMemory<byte> bytes, List<BencodeToken> tokens)
-    {
-        _bytes = bytes;
-        _tokens = tokens;
-    }
+    private BencodeDocument(ReadOnlyMemory<byte> bytes, List<BencodeToken> tokens) =>
+        (Bytes, _tokens) = (bytes, tokens);
 
     /// <summary>Parses the entire input, which must not be modified while the document is in use.</summary>
     /// <returns>The document, or null with a reason that includes the offset.</returns>
@@ -50,7 +46,7 @@ public sealed class BencodeDocument
     /// <summary>The outermost value.</summary>
     public BencodeNode Root => new(this, 0);
 
-    internal ReadOnlyMemory<byte> Bytes => _bytes;
+    internal ReadOnlyMemory<byte> Bytes { get; }
 
     internal BencodeToken GetToken(int index) => _tokens[index];
 }

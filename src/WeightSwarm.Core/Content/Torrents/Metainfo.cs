@@ -1,6 +1,17 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>One file of a torrent.</summary>
+/// <param name="Path">Relative path with '/' separators; see <see cref="ModelPath"/>.</param>
+/// <param name="Bytes">The file's size.</param>
+/// <param name="PiecesRoot">BEP 52 root; zero for an empty file.</param>
+/// <param name="PadBytes">Zero padding after it in the v1 data; 0 if the torrent has none there.</param>
+/// <param name="FirstPiece">Its first piece; for an empty file, the next file's first piece.</param>
+/// <param name="Pieces">Number of pieces it covers. Each piece belongs to exactly one file.</param>
+public sealed record MetainfoFileEntry(
+    string Path, long Bytes, Hash256 PiecesRoot, long PadBytes, int FirstPiece, int Pieces);
 
 /// <summary>Parsed metainfo with an empty reason, or null with the reason it was rejected.</summary>
 public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
@@ -28,15 +39,15 @@ public sealed class Metainfo
     private readonly Func<Metainfo>? _load;
     private readonly ImmutableArray<byte> _version1InfoHash;
 
-    internal Metainfo(ParsedMetainfoFields parts)
+    // The derived v1-only info-hash may be unset; it is then computed when needed.
+    internal Metainfo(
+        string name, long pieceLength, ImmutableArray<MetainfoFileEntry> files, InfoHashes infoHashes,
+        MetainfoHashes hashes)
     {
-        Name = parts.Name;
-        PieceLength = parts.PieceLength;
-        Files = parts.Files;
-        Bytes = parts.Files.Sum(file => file.Bytes);
-        Pieces = parts.Files[^1].FirstPiece + parts.Files[^1].Pieces;
-        (InfoHashV2, InfoHashV1, _version1InfoHash) = parts.InfoHashes;
-        _hashes = parts.Hashes;
+        (Name, PieceLength, Files, _hashes) = (name, pieceLength, files, hashes);
+        Bytes = files.Sum(file => file.Bytes);
+        Pieces = files[^1].FirstPiece + files[^1].Pieces;
+        (InfoHashV2, InfoHashV1, _version1InfoHash) = infoHashes;
     }
 
     private Metainfo(Metainfo full, Func<Metainfo> load)
@@ -186,11 +197,6 @@ public sealed class Metainfo
         .Bytes("piece length"u8).Number(PieceLength).Bytes("pieces"u8)
         .Raw(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{hashes.PiecesV1.Length}:"))).ToArray();
 }
-
-/// <summary>The fields of a parsed .torrent. The derived v1-only info-hash is unset until it is needed.</summary>
-internal sealed record ParsedMetainfoFields(
-    string Name, long PieceLength, ImmutableArray<MetainfoFileEntry> Files, InfoHashes InfoHashes,
-    MetainfoHashes Hashes);
 
 /// <summary>The large sections of a .torrent, as views of its bytes. The v1 fields are empty if v2 only.</summary>
 internal sealed record MetainfoHashes(

@@ -15,14 +15,12 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
     // Nested folders let a small file tree expand into very long paths.
     private const long MaxPathCharacters = 32 << 20;
 
-    private readonly List<V2FileTreeEntry> _files = [];
+    private readonly List<(string Path, long Bytes, Hash256 Root)> _files = [];
     private readonly PathCollisionDetector _paths = new();
     private string _error = "";
     private string _name = "";
     private long _pieceLength;
     private long _pathCharacters;
-
-    private sealed record V2FileTreeEntry(string Path, long Bytes, Hash256 Root);
 
     public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes, bool isTrusted, InfoHashes? known = null)
     {
@@ -31,13 +29,12 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         var document = BencodeDocument.Parse(isTrusted ? bytes : bytes.ToArray(), Limits, out var reason);
         if (document is null) return Reject($"it is not canonical bencoding: {reason}");
         var parser = new MetainfoParser(checksLayers: !isTrusted, known);
-        var parts = parser.Read(document.Root);
-        return parts is null ? Reject(parser._error) : new MetainfoParseResult(new Metainfo(parts), "");
+        return parser.Read(document.Root) is { } parsed ? new MetainfoParseResult(parsed, "") : Reject(parser._error);
     }
 
     private static MetainfoParseResult Reject(string reason) => new(null, $"the .torrent is invalid: {reason}");
 
-    private ParsedMetainfoFields? Read(BencodeNode root)
+    private Metainfo? Read(BencodeNode root)
     {
         if (root.Kind != BencodeKind.Dictionary) return Fail("it is not a dictionary");
         if (!root.TryGet("info"u8, out var info) || info.Kind != BencodeKind.Dictionary)
@@ -47,14 +44,13 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
                 "it is BitTorrent v1 only, which has no per-file hashes; create a hybrid torrent from the files");
         if (!version.TryGetInteger(out var number) || number != 2) return Fail("its meta version is not 2");
         if (!ReadInfo(info) || !ReadTree(info)) return null;
-        var files = TorrentFileLayout.PlaceFiles(
-            _files.Select(f => (f.Path, f.Bytes, f.Root)), _pieceLength, out var pieces);
+        var files = TorrentFileLayout.PlaceFiles(_files, _pieceLength, out var pieces);
         if (pieces is 0 or > Metainfo.MaxPieces)
             return Fail($"it has {pieces} pieces; 1 to {Metainfo.MaxPieces} are accepted");
         var layers = ReadLayers(root, files, out var layerNode);
         if (layers is null) return null;
         files = TorrentFileLayout.AddPadding(files, _pieceLength);
-        return BuildParts(info, layerNode, layers, files, (int)pieces);
+        return BuildMetainfo(info, layerNode, layers, files, (int)pieces);
     }
 
     private bool ReadInfo(BencodeNode info)
@@ -131,7 +127,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         if (properties.Pairs.Count() != (hasRoot ? 2 : 1))
             return FailCheck($"'{path}' has attributes other than 'length' and 'pieces root'");
         if (_paths.Add(path) is { } collision) return FailCheck($"the path {collision}");
-        _files.Add(new V2FileTreeEntry(path, bytes, root));
+        _files.Add((path, bytes, root));
         return true;
     }
 
@@ -160,7 +156,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         return verified.Count == known.Count ? known : FailLayers("it has a piece layer that belongs to no file");
     }
 
-    private ParsedMetainfoFields? BuildParts(
+    private Metainfo? BuildMetainfo(
         BencodeNode info, BencodeNode layerNode, SortedDictionary<Hash256, ReadOnlyMemory<byte>> layers,
         ImmutableArray<MetainfoFileEntry> files, int pieces)
     {
@@ -176,7 +172,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
             if (V1FileListValidator.Validate(list, files, out var tailPadded) is { } error) return Fail(error);
             if (!tailPadded) files = TorrentFileLayout.RemoveTailPadding(files);
         }
-        return new ParsedMetainfoFields(
+        return new Metainfo(
             _name, _pieceLength, files,
             knownHashes ?? new(Hash256.Compute(info.Span), hasFiles ? [.. Sha1.Compute(info.Span)] : [], default),
             new MetainfoHashes(
@@ -190,7 +186,7 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         return null;
     }
 
-    private ParsedMetainfoFields? Fail(string error)
+    private Metainfo? Fail(string error)
     {
         _error = error;
         return null;
